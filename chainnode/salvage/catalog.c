@@ -3,18 +3,8 @@
 #include "base/bucket_name.h"
 #include "base/snapshot_name.h"
 #include "base/text.h"
-
-bool salvage_store_has_lost(const struct salvage_store *store, unsigned family, struct slice from,
-                            struct slice to)
-{
-    for (uint32_t i = 0; i < store->lost.count; i++) {
-        const struct cn_gap *gap = &store->lost.items[i];
-        if (gap->family == family && slice_compare(buf_slice(gap->from), to) < 0 &&
-            (gap->to->length == 0 || slice_compare(from, buf_slice(gap->to)) < 0))
-            return true;
-    }
-    return false;
-}
+#include "chainnode/core/format/gaps.h"
+#include "chainnode/core/replica/stored_map.h"
 
 static void *find_or_add(struct map *map, uint64_t id, size_t bytes)
 {
@@ -177,10 +167,9 @@ void salvage_catalog_load(struct salvage_catalog *catalog, const struct salvage_
     *catalog = (struct salvage_catalog){0};
     for (size_t i = 0; i < count; i++) {
         struct reading reading = {.catalog = catalog};
-        bool is_intact =
-            cn_core_tell_map(&stores[i].kv, &(struct uuid){0}, take_page, &reading) == ERR_OK &&
-            !salvage_store_has_lost(&stores[i], CN_FAMILY_META, slice_of_text("m/"),
-                                    slice_of_text("m0"));
+        bool is_intact = cn_stored_map_tell_remains(&stores[i].kv, take_page, &reading) == ERR_OK &&
+                         !cn_gaps_meet(&stores[i].lost, CN_FAMILY_META, slice_of_text("m/"),
+                                       slice_of_text("m0"));
         if (is_intact && reading.version > catalog->intact_version)
             catalog->intact_version = reading.version;
     }

@@ -41,7 +41,7 @@ struct salvage_catalog {
     uint64_t version;        /* of the newest map; 0: there is none */
     uint64_t intact_version; /* of the newest map that could be read completely */
     uint64_t last_bucket;    /* the highest id in any map */
-    uint32_t chain_count;    /* 0: not known */
+    uint32_t chain_count;    /* at least so many */
     uint32_t chains_founded; /* 0: not known */
 };
 
@@ -53,9 +53,5 @@ void salvage_catalog_release(struct salvage_catalog *catalog);
 struct salvage_bucket *salvage_catalog_bucket(struct salvage_catalog *catalog, uint64_t id);
 /* Names a bucket that has no name yet, unless the name is taken or malformed. */
 void salvage_catalog_name(struct salvage_catalog *catalog, uint64_t id, struct slice name);
-
-/* Whether the store's lost ranges meet [from, to). */
-bool salvage_store_has_lost(const struct salvage_store *store, unsigned family, struct slice from,
-                            struct slice to);
 
 #endif

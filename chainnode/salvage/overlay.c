@@ -32,9 +32,8 @@ const struct salvage_change *salvage_overlay_find(const struct salvage_overlay *
     return change != NULL && slice_equal(buf_slice(change->key), key) ? change : NULL;
 }
 
-/* Takes `record`. */
-static void put(struct salvage_overlay *overlay, struct slice key, struct buf *record,
-                bool is_certain)
+void salvage_overlay_put(struct salvage_overlay *overlay, struct slice key, struct buf *record,
+                         bool is_certain)
 {
     size_t index = index_from(overlay, key);
     if (salvage_overlay_find(overlay, key) == NULL) {
@@ -72,9 +71,10 @@ void salvage_overlay_change(struct salvage_overlay *overlay, const struct cn_key
 {
     if (before != NULL && cn_space_of(bytes_get_u64(key->bytes + 4)) == CN_SPACE_OBJECTS) {
         struct cn_key kept = cn_key_kept(cn_key_slice(key), origin);
-        put(overlay, cn_key_slice(&kept), buf_ref(before), is_certain);
+        salvage_overlay_put(overlay, cn_key_slice(&kept), buf_ref(before), is_certain);
     }
-    put(overlay, cn_key_slice(key), after->exists ? record_of(key, after) : NULL, is_certain);
+    salvage_overlay_put(overlay, cn_key_slice(key), after->exists ? record_of(key, after) : NULL,
+                        is_certain);
 }
 
 void salvage_overlay_release(struct salvage_overlay *overlay)

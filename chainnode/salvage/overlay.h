@@ -17,6 +17,9 @@ struct salvage_overlay {
     size_t capacity;
 };
 
+/* Takes `record`; NULL is a deletion. */
+void salvage_overlay_put(struct salvage_overlay *overlay, struct slice key, struct buf *record,
+                         bool is_certain);
 /* The entry at `origin` replaces the record `before` (NULL: none) of `key` by `after`, or deletes
  * it. `before` becomes a kept record (R89), whether a snapshot shows it or not. */
 void salvage_overlay_change(struct salvage_overlay *overlay, const struct cn_key *key,

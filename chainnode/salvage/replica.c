@@ -1,8 +1,10 @@
 #include "chainnode/salvage/replica.h"
 
 #include "base/contract.h"
+#include "base/hash.h"
 #include "chainnode/core/format/disk_chains.h"
 #include "chainnode/core/format/gaps.h"
+#include "chainnode/core/format/loss_record.h"
 #include "chainnode/core/format/rows_codec.h"
 #include "chainnode/core/format/rows_multi.h"
 #include "chainnode/core/format/rows_sum.h"
@@ -13,7 +15,7 @@
 #include "chainnode/core/replica/lineage.h"
 #include "chainnode/core/state/entry.h"
 #include "chainnode/core/state/rows_log.h"
-#include "chainnode/salvage/catalog.h"
+#include "chainnode/core/types/spaces.h"
 #include "wire/version_id.h"
 
 enum { CHAIN_BYTES = 4 };
@@ -51,8 +53,7 @@ static void add_gaps(const struct salvage_replica *replica, const struct cn_gaps
     for (uint32_t i = 0; i < found->count; i++) {
         const struct cn_gap *gap = &found->items[i];
         struct cn_key from = own_bound(replica, buf_slice(gap->from));
-        struct cn_key to =
-            gap->to->length == 0 ? cn_key_chain(1) : own_bound(replica, buf_slice(gap->to));
+        struct cn_key to = own_bound(replica, buf_slice(gap->to));
         if (gap->family == CN_FAMILY_OBJECTS &&
             slice_compare(cn_key_slice(&from), cn_key_slice(&to)) < 0)
             cn_gaps_add(gaps, CN_FAMILY_OBJECTS, cn_key_slice(&from), cn_key_slice(&to), true);
@@ -172,12 +173,37 @@ static void change(struct salvage_replica *replica, const struct cn_key *key, st
     cn_object_state_release(after);
 }
 
+/* R144: it replaces the loss record, and may restore records. */
+static void apply_loss(struct salvage_replica *replica, const struct cn_entry *entry)
+{
+    struct cn_loss_entry loss;
+    if (!cn_loss_entry_decode(buf_slice(entry->payload), &loss))
+        return;
+    struct cn_key key = cn_key_losses(0);
+    struct cn_object_state after = {.exists = loss.record.length > 0,
+                                    .version = entry->update.origin,
+                                    .size = loss.record.length,
+                                    .checksum = checksum_bytes(loss.record),
+                                    .payload = buf_copy(loss.record)};
+    change(replica, &key, entry->update.origin, &after);
+    unsigned family;
+    struct slice value;
+    while (cn_loss_entry_next(&loss, 0, &family, &key, &value)) {
+        struct cn_object_row row;
+        if (family == CN_FAMILY_OBJECTS && (value.length == 0 || cn_object_row_decode(value, &row)))
+            salvage_overlay_put(&replica->log, cn_key_slice(&key),
+                                value.length == 0 ? NULL : buf_copy(value), true);
+    }
+}
+
 /* What cn_apply does to objects and versions. It writes no chunks: they came with the entry (R12).
  */
 static void apply(struct salvage_replica *replica, const struct cn_entry *entry)
 {
     const struct cn_update *update = &entry->update;
     struct cn_object_state after;
+    if (update->kind == WIRE_ENTRY_LOSS)
+        apply_loss(replica, entry);
     if (cn_update_has(update, CN_VERSIONED) && cn_update_has_version(update)) {
         struct cn_key key =
             cn_key_version(0, update->bucket, update->key, wire_id_of(update->version_id));
@@ -223,9 +249,9 @@ void salvage_replica_open(struct salvage_replica *replica)
         return;
     struct cn_key first = cn_key_chain(replica->number);
     struct cn_key end = cn_key_chain(replica->number + 1);
-    bool is_intact = !replica->store->has_lost_writes &&
-                     !salvage_store_has_lost(replica->store, CN_FAMILY_PENDING,
-                                             cn_key_slice(&first), cn_key_slice(&end));
+    bool is_intact =
+        !replica->store->has_lost_writes && !cn_gaps_meet(&replica->store->lost, CN_FAMILY_PENDING,
+                                                          cn_key_slice(&first), cn_key_slice(&end));
     replica->position = replica->row.committed;
     struct kv_scan rows = scan_log(replica);
     while (kv_scan_next(&rows)) {
@@ -324,6 +350,40 @@ static bool read_lacking(struct salvage_replica *replica, bool *ret_has_list)
     return is_read;
 }
 
+static bool has_counted_losses(const struct salvage_replica *replica)
+{
+    struct cn_key key = cn_key_count(replica->number, CN_LOSS_BUCKET);
+    struct cn_count_row count = {0};
+    struct buf *record;
+    if (kv_get(&replica->store->kv, CN_FAMILY_META, cn_key_slice(&key), &record) == ERR_OK &&
+        record != NULL)
+        (void)cn_count_row_decode(buf_slice(record), &count);
+    buf_unref(record);
+    return count.rows > 0;
+}
+
+/* What the whole chain has lost, given up or not (R144). Its checksum leaves that out. False: the
+ * loss record is lost itself. */
+static bool read_losses(struct salvage_replica *replica)
+{
+    struct cn_key key = cn_key_losses(0);
+    struct buf *record = get_with_log(replica, cn_key_slice(&key));
+    if (record == NULL)
+        return salvage_replica_knows(replica, cn_key_slice(&key), false) ||
+               !has_counted_losses(replica);
+    struct cn_object_state state = {0};
+    struct cn_losses losses = {0};
+    bool is_read = cn_object_state_of_row(record, &state) && !cn_object_state_is_corrupt(&state) &&
+                   cn_losses_decode(replica->number, buf_slice(state.payload), &losses);
+    for (uint32_t i = 0; i < losses.count && is_read; i++) {
+        add_gaps(replica, &losses.items[i].ranges, &replica->lacking);
+        add_gaps(replica, &losses.items[i].names, &replica->lacking);
+    }
+    cn_losses_release(&losses);
+    cn_object_state_release(&state);
+    return is_read;
+}
+
 void salvage_replica_verify(struct salvage_replica *replica, const struct uuid *cluster)
 {
     const struct salvage_store *store = replica->store;
@@ -340,13 +400,14 @@ void salvage_replica_verify(struct salvage_replica *replica, const struct uuid *
         struct cn_key end = cn_key_chain(replica->number + 1);
         bool has_list = false;
         add_gaps(replica, &store->lost, &replica->unreadable);
-        is_sound = read_lacking(replica, &has_list) && !store->has_lost_writes &&
-                   !store->may_lack_files &&
-                   (!has_sum || has_list || replica->unreadable.count > 0 ||
-                    salvage_store_has_lost(store, CN_FAMILY_MULTI, cn_key_slice(&first),
-                                           cn_key_slice(&end)));
+        is_sound =
+            read_lacking(replica, &has_list) && !store->has_lost_writes && !store->may_lack_files &&
+            (!has_sum || has_list || replica->unreadable.count > 0 ||
+             cn_gaps_meet(&store->lost, CN_FAMILY_MULTI, cn_key_slice(&first), cn_key_slice(&end)));
     }
     replica->is_trusted = is_sound && replica->row.is_complete && !replica->row.is_syncing;
+    if (!read_losses(replica))
+        replica->is_trusted = false;
 }
 
 void salvage_replica_locate(struct salvage_replica *replica, const struct uuid *cluster)
@@ -354,9 +415,8 @@ void salvage_replica_locate(struct salvage_replica *replica, const struct uuid *
     struct cn_key first = cn_key_state(replica->number);
     struct cn_key end = cn_key_state(replica->number + 1);
     if (salvage_replica_is_set_aside(replica) ||
-        (replica->row.epoch != 0 &&
-         !salvage_store_has_lost(replica->store, CN_FAMILY_META, cn_key_slice(&first),
-                                 cn_key_slice(&end))))
+        (replica->row.epoch != 0 && !cn_gaps_meet(&replica->store->lost, CN_FAMILY_META,
+                                                  cn_key_slice(&first), cn_key_slice(&end))))
         return;
     salvage_replica_verify(replica, cluster);
     if (origin_compare(replica->newest, replica->position) > 0)

@@ -21,7 +21,7 @@ struct salvage_replica {
     struct origin newest;      /* the highest version of its records */
     bool is_trusted;           /* its records are right, except in the two lists that follow */
     struct cn_gaps unreadable; /* records may be missing or outdated */
-    struct cn_gaps lacking;    /* records may be missing: the node itself had lost them */
+    struct cn_gaps lacking;    /* records may be missing: the node or its chain had lost them */
 
     /* From salvage_replica_open to salvage_replica_close. */
     unsigned openings;

@@ -19,6 +19,7 @@ void salvage_cluster_open(struct salvage_cluster *cluster, const struct uuid *id
     *cluster = (struct salvage_cluster){.id = *id, .stores = stores, .store_count = count};
     salvage_catalog_load(&cluster->catalog, stores, count);
     cluster->chain_count = cluster->catalog.chain_count;
+    cluster->is_count_known = cluster->catalog.version != 0;
     for (size_t i = 0; i < count; i++)
         salvage_replicas_find(&stores[i], &cluster->replicas);
     /* A child chain has no effect before it is activated (R50), and no lineage either. */
@@ -44,9 +45,9 @@ void salvage_cluster_close(struct salvage_cluster *cluster)
 
 void salvage_cluster_expect(struct salvage_cluster *cluster, uint32_t chain_count)
 {
-    if (cluster->catalog.version != 0 || chain_count > BOUND_CHAINS)
+    if (cluster->is_count_known || chain_count == 0 || chain_count > BOUND_CHAINS)
         return;
-    cluster->catalog.chain_count = chain_count;
+    cluster->is_count_known = true;
     if (chain_count > cluster->chain_count)
         cluster->chain_count = chain_count;
 }
@@ -56,7 +57,7 @@ void salvage_cluster_gaps(const struct salvage_cluster *cluster,
 {
     struct salvage_gap gap = {.chain = SALVAGE_NO_CHAIN};
     gap.reason = "no directory has the cluster map, so whole chains may be missing unnoticed";
-    if (cluster->catalog.chain_count == 0)
+    if (!cluster->is_count_known)
         visitor->gap(visitor->context, &gap);
     gap.reason = "no directory has an intact list of the snapshots";
     if (visitor->wants_snapshots && cluster->catalog.intact_version == 0)
@@ -275,9 +276,8 @@ static void walk_set_aside(struct walk *walk, size_t index)
     }
     struct cn_key first = cn_key_chain(replica->number);
     struct cn_key end = cn_key_chain(replica->number + 1);
-    if (replica->unreadable.count > 0 ||
-        salvage_store_has_lost(replica->store, CN_FAMILY_OBJECTS, cn_key_slice(&first),
-                               cn_key_slice(&end)))
+    if (replica->unreadable.count > 0 || cn_gaps_meet(&replica->store->lost, CN_FAMILY_OBJECTS,
+                                                      cn_key_slice(&first), cn_key_slice(&end)))
         report_gap(walk,
                    (struct salvage_gap){.reason = "records of set-aside objects are unreadable"});
 }
@@ -373,6 +373,47 @@ static struct salvage_bound bound_of(struct walk *walk, uint64_t first, struct s
     return (struct salvage_bound){bucket_of(walk, bucket)->name, slice_of(name, length)};
 }
 
+/* Whether the gap is that of one object's record. `ret_name` points into the gap. */
+static bool is_one_object(const struct cn_gap *gap, struct cn_object_key *ret_name)
+{
+    struct slice from = buf_slice(gap->from);
+    struct slice to = buf_slice(gap->to);
+    return to.length == from.length + 1 && slice_starts_with(to, from) &&
+           to.data[from.length] == 0 && from.length <= NAME_OFFSET + BOUND_KEY_BYTES &&
+           cn_object_key_decode(from, ret_name) &&
+           bytes_get_u64(from.data + BUCKET_OFFSET) >> CN_SPACE_SHIFT == 0;
+}
+
+/* Unless an older record, or the newest version, has stood in. */
+static void report_name(struct walk *walk, const struct cn_object_key *name)
+{
+    struct salvage_view *view = &walk->view;
+    struct cn_key key = cn_key_object(0, name->bucket, name->name);
+    struct salvage_answer answer = salvage_view_get(view, &key);
+    if (answer.record == NULL && !answer.is_certain)
+        answer.record = salvage_view_newest(view, name->bucket, name->name).record;
+    if (answer.record == NULL && !answer.is_certain &&
+        salvage_chain_of(view->cluster, name->bucket, name->name, view->chain) == view->chain)
+        walk->visitor->lost(walk->visitor->context, bucket_of(walk, name->bucket)->name,
+                            name->name);
+    buf_unref(answer.record);
+}
+
+/* The names that the best replica knows within larger ranges. */
+static void report_names(struct walk *walk, const struct cn_gaps *reported)
+{
+    const struct cn_gaps *lacking = &walk->view.ranks[0].replica->lacking;
+    for (uint32_t i = 0; i < lacking->count; i++) {
+        struct cn_object_key name;
+        struct cn_object_key alone;
+        const struct cn_gap *range =
+            cn_gaps_find(reported, CN_FAMILY_OBJECTS, buf_slice(lacking->items[i].from));
+        if (range != NULL && !is_one_object(range, &alone) &&
+            is_one_object(&lacking->items[i], &name))
+            report_name(walk, &name);
+    }
+}
+
 static void report_ranges(struct walk *walk, const struct cn_gaps *gaps, uint64_t first,
                           const char *reason)
 {
@@ -386,6 +427,11 @@ static void report_ranges(struct walk *walk, const struct cn_gaps *gaps, uint64_
         if (slice_compare(from, cn_key_slice(&high)) >= 0 ||
             slice_compare(to, cn_key_slice(&low)) <= 0)
             continue;
+        struct cn_object_key name;
+        if (is_one_object(&gaps->items[i], &name)) {
+            report_name(walk, &name);
+            continue;
+        }
         if (first != 0 && first != CN_SHADOW_BIT) { /* their keys say little to a person */
             report_gap(walk, (struct salvage_gap){.reason = reason});
             return;
@@ -417,6 +463,7 @@ static void report_gaps(struct walk *walk)
         return;
     }
     report_ranges(walk, &gaps, 0, "records of objects are lost");
+    report_names(walk, &gaps);
     report_ranges(walk, &gaps, CN_TXN_BUCKET, "records of unfinished transactions may be lost");
     if (walk->visitor->wants_versions)
         report_ranges(walk, &gaps, CN_SHADOW_BIT, "records of versions are lost");

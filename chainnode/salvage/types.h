@@ -12,7 +12,7 @@ struct salvage_store {
     bool is_retired;      /* the node has replaced this store by another */
     bool has_lost_writes; /* synced writes of unknown keys are missing */
     bool may_lack_files;  /* records of unknown keys may be missing or outdated */
-    /* Ranges in which records may be missing or outdated. An empty `to` is no end. */
+    /* Ranges in which records may be missing or outdated. */
     struct cn_gaps lost;
     /* Whether a key in those ranges is unaffected after all. May be NULL. */
     bool (*is_unaffected)(void *context, unsigned family, struct slice key);

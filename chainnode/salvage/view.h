@@ -18,6 +18,7 @@ struct salvage_cluster {
     struct map replicas;  /* chain -> list of struct salvage_replica */
     struct map holders;   /* group and slot -> the store that last had a fragment of it */
     uint32_t chain_count; /* at least so many */
+    bool is_count_known;
 };
 
 struct salvage_rank {

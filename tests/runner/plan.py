@@ -108,7 +108,7 @@ PARTS = {
     "cluster": integration(20, "failover, commands, the library, TLS", ["cli", "cluster", "library", "tls"], half_wait),
     "peers": integration(10, "hosts that form, join and grow a cluster, in network namespaces", ["peers"], half_wait),
     "overload": integration(30, "full links, disks and CPUs under every kind of load", ["overload"], alone),
-    "faults": integration(15, "full and corrupt disks; the checks of catena-chaos", ["chaos", "disks"], half_wait),
+    "faults": integration(15, "full and corrupt disks; the checks of catena-chaos", ["chaos", "disks", "salvage"], half_wait),
     "disks-1": disk_sweep(30, "on one of three hosts, before a start", "one_start"),
     "disks-2": disk_sweep(45, "on one of three hosts, while it runs", "one_running"),
     "disks-3": disk_sweep(35, "on all three hosts, before a start", "all_start"),

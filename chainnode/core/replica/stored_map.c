@@ -543,9 +543,9 @@ static bool add(struct page *page, struct slice key, struct slice value)
                               : add_node(page, bytes_get_u32(id), value);
 }
 
-enum err cn_core_tell_map(const struct kv *store, const struct uuid *cluster,
-                          void (*tell)(void *context, const struct wire_message *page),
-                          void *context)
+static enum err tell_map(const struct kv *store, const struct uuid *cluster, bool wants_remains,
+                         void (*tell)(void *context, const struct wire_message *page),
+                         void *context)
 {
     enum err failure = ERR_OK;
     const struct kv *kv = &(struct kv){store->ops, store->context, &failure};
@@ -573,6 +573,8 @@ enum err cn_core_tell_map(const struct kv *store, const struct uuid *cluster,
             config->chains_founded = bytes_get_u32(version->data + 17);
             config->chains_wanted = bytes_get_u32(version->data + 21);
         }
+    }
+    if (version != NULL || wants_remains) {
         add_summary(page, kv);
         add_trust(page, kv);
         struct kv_scan rows =
@@ -591,4 +593,18 @@ enum err cn_core_tell_map(const struct kv *store, const struct uuid *cluster,
     buf_unref(version);
     mem_free(page);
     return err;
+}
+
+enum err cn_core_tell_map(const struct kv *kv, const struct uuid *cluster,
+                          void (*tell)(void *context, const struct wire_message *page),
+                          void *context)
+{
+    return tell_map(kv, cluster, false, tell, context);
+}
+
+enum err cn_stored_map_tell_remains(const struct kv *kv,
+                                    void (*tell)(void *context, const struct wire_message *page),
+                                    void *context)
+{
+    return tell_map(kv, &(struct uuid){0}, true, tell, context);
 }

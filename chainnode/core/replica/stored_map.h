@@ -40,6 +40,11 @@ bool cn_is_of_former_masters(const struct cn_core *core, uint64_t founding);
 /* New masters: nothing that the old ones granted counts any more. */
 void cn_obey_new_masters(struct cn_core *core, uint64_t founding);
 
+/* As cn_core_tell_map. If the record of the version is lost, the others are told as version 0. */
+enum err cn_stored_map_tell_remains(const struct kv *kv,
+                                    void (*tell)(void *context, const struct wire_message *page),
+                                    void *context);
+
 /* At the start. */
 enum err cn_stored_map_load(struct cn_core *core);
 

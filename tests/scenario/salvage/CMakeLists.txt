@@ -3,3 +3,4 @@ target_link_libraries(catena_chain_salvaged PUBLIC catena_cn_salvage catena_chai
 catena_unit_test(salvage_replicas LIBS catena_chain_salvaged catena_chain_set_aside)
 catena_unit_test(salvage_transactions LIBS catena_chain_salvaged catena_chain_transactions)
 catena_unit_test(salvage_coding LIBS catena_chain_salvaged catena_chain_coding)
+catena_unit_test(salvage_losses LIBS catena_chain_salvaged catena_chain_losses)

@@ -75,6 +75,15 @@ START_TEST(a_replica_without_its_metadata_still_outranks_a_stale_one)
 }
 END_TEST
 
+START_TEST(the_rest_of_a_damaged_map_still_names_the_buckets)
+{
+    put("a", "1");
+    settle();
+    ck_assert(kv_memory_lose(world->nodes[1].store, CN_FAMILY_META, slice_of_text("m/v")));
+    ck_assert_str_eq(salvaged("1"), "a=1 ~-1 ~-1"); /* chains and snapshots may be missing */
+}
+END_TEST
+
 START_TEST(an_empty_chain_is_no_gap)
 {
     settle();
@@ -349,6 +358,7 @@ int main(void)
         the_newest_replica_decides_and_deleted_objects_stay_away,
         a_replica_that_another_map_calls_stale_is_reported,
         a_replica_without_its_metadata_still_outranks_a_stale_one,
+        the_rest_of_a_damaged_map_still_names_the_buckets,
         an_empty_chain_is_no_gap,
         a_stale_replica_fills_only_the_lost_range,
         ranges_that_members_have_lost_in_different_places_cost_nothing,

@@ -55,6 +55,13 @@ static void on_doubt(void *context, const char *bucket, struct slice key, const 
     text_append(new_word(), "doubt:%.*s", (int)key.length, (const char *)key.data);
 }
 
+static void on_lost(void *context, const char *bucket, struct slice key)
+{
+    (void)context;
+    (void)bucket;
+    text_append(new_word(), "%.*s!", (int)key.length, (const char *)key.data);
+}
+
 static void on_gap(void *context, const struct salvage_gap *gap)
 {
     struct text *word = new_word();
@@ -82,6 +89,7 @@ const char *salvaged(const char *nodes)
                                                    .wants_snapshots = true,
                                                    .object = on_object,
                                                    .doubt = on_doubt,
+                                                   .lost = on_lost,
                                                    .gap = on_gap};
     static const struct uuid id = {.bytes = {1, 2, 3}}; /* the world's */
     static struct text all;

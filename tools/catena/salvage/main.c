@@ -61,6 +61,13 @@ static void on_doubt(void *context, const char *bucket, struct slice key, const 
                   NULL, reason);
 }
 
+static void on_lost(void *context, const char *bucket, struct slice key)
+{
+    const struct export *export = context;
+    report_object(export->report, REPORT_MISSING, &(struct report_name){bucket, NULL, key, NULL},
+                  NULL, "no directory has its record");
+}
+
 static void on_gap(void *context, const struct salvage_gap *gap)
 {
     const struct export *export = context;
@@ -75,6 +82,7 @@ static enum cli_exit export_all(struct cli *cli, struct salvage_cluster *cluster
                                             .wants_snapshots = cli_value(cli, "snapshots") != NULL,
                                             .object = on_object,
                                             .doubt = on_doubt,
+                                            .lost = on_lost,
                                             .gap = on_gap};
     bool goes_on = true;
     salvage_cluster_gaps(cluster, &visitor);

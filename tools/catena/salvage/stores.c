@@ -36,6 +36,19 @@ static void add(struct stores *stores, struct kv_recover *reader, const struct s
     stores->items[stores->count++] = store;
 }
 
+/* Files that a repair has set aside have no values of their own. Free the result. */
+static char *values_of(const struct sources *sources, const struct source *node, const char *store)
+{
+    const char *elsewhere = sources_values_of(sources, node);
+    if (elsewhere != NULL)
+        return cli_format("%s", elsewhere);
+    char *own = cli_format("%s/values", store);
+    if (local_is_directory(own))
+        return own;
+    free(own);
+    return cli_format("%s/store/values", node->path);
+}
+
 static enum cli_exit open_store(struct stores *stores, const struct sources *sources,
                                 const struct source *node, const char *name, const char *scratch,
                                 struct report *report)
@@ -46,10 +59,10 @@ static enum cli_exit open_store(struct stores *stores, const struct sources *sou
     struct kv_store_options options = stores->families.options;
     struct kv_recover *reader = NULL;
     options.directory = path;
+    char *values = values_of(sources, node, path);
     enum err err = !local_is_directory(path)
                        ? ERR_NOT_FOUND
-                       : kv_recover_open(&options, sources_values_of(sources, node), own_scratch,
-                                         &reader, text, sizeof text);
+                       : kv_recover_open(&options, values, own_scratch, &reader, text, sizeof text);
     enum cli_exit exit = CLI_OK;
     progress_clear(&report->progress);
     if (err == ERR_OK) {
@@ -65,6 +78,7 @@ static enum cli_exit open_store(struct stores *stores, const struct sources *sou
     } else if (err != ERR_NOT_FOUND) {
         cli_warn(report->cli, "%s is left out: %s", path, text[0] != '\0' ? text : err_text(err));
     }
+    free(values);
     free(own_scratch);
     free(path);
     return exit;
