@@ -83,8 +83,8 @@ struct kv_store_options {
     /* For a store with a corrupt table: RocksDB writes nothing more once a compaction has met it.
      */
     bool never_compacts;
-    /* For kv_rebuild.c: the value log is not opened, so external values are rows as they lie there,
-     * and walks read every block. Only with never_compacts. */
+    /* For recover/: the value log is not opened, so external values are rows as they lie there.
+     * Only with never_compacts. */
     bool is_clone;
     const char *read_values; /* with read_only: values are read from the value log there */
     const struct journal_system *journal_system; /* NULL = the kernel */

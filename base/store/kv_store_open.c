@@ -67,7 +67,6 @@ static enum err open_database(struct kv_store *store, const struct kv_store_opti
         .cache_bytes = or_default(options->cache_bytes, CACHE_BYTES_DEFAULT),
         .open_files_max = options->open_files_max,
         .has_witness = options->has_witness,
-        .reads_every_block = options->is_clone,
     };
     store->journal = kv_journal_new(&journal, &db);
     store->headroom = kv_headroom_new(&db, or_default(options->wal_bytes_max, WAL_BYTES_DEFAULT),

@@ -170,7 +170,7 @@ static bool has_only_replica(const struct node *node)
 static void step_unreadable_tables(struct node *node)
 {
     uint32_t families = verifier_take_unreadable(node->verifier);
-    uint32_t for_start = UINT32_C(1) << CN_FAMILY_META | UINT32_C(1) << CN_FAMILY_COUNT;
+    uint32_t for_start = UINT32_C(1) << CN_FAMILY_META;
     if (families != 0 && node->can_rebuild && !node->is_halted &&
         ((families & for_start) == 0 || !has_only_replica(node)))
         node_look_for_bad_tables(node);

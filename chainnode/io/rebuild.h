@@ -1,15 +1,12 @@
-/* A node whose store has a table with a corrupt block, and how it gets rid of it.
+/* A node whose store is damaged, and how it gets one that works (R135).
  *
- * RocksDB neither reads past such a block nor drops it, and sooner or later it writes nothing more.
- * So such tables are replaced (base/store/rebuild/kv_rebuild.h) by every record of them that can be
- * read. All other files stay where they are. A replica that has lost records this way is marked:
- * - as incomplete, if other nodes serve its chain. A resync then sends what it lacks, and until
- * then it still has intact pieces for the repairs of others;
- * - with its gaps (chainnode/core/format/gaps.h), if it serves and other nodes are known to have
- * the records in them (R60).
+ * The store is replaced by everything that can be read of it (base/store/rebuild/kv_rebuild.h), and
+ * each replica is marked by what it has lost (recovery/replicas.h). That happens at a start: if the
+ * store cannot be opened or loaded, or on an order.
  *
- * That needs a start of the process: it leaves with an order in its directory, and begins again
- * by itself (main.c). */
+ * RocksDB neither reads past a corrupt block nor drops it, and sooner or later it writes nothing
+ * more. So a node that meets one leaves with an order in its directory, and begins again by itself
+ * (main.c). */
 #ifndef CATENA_CHAINNODE_IO_REBUILD_H
 #define CATENA_CHAINNODE_IO_REBUILD_H
 
@@ -18,6 +15,8 @@
 #include <stdint.h>
 
 #include "base/err.h"
+#include "base/store/recover/kv_losses.h"
+#include "base/uuid.h"
 
 enum { REBUILD_CHAINS_MAX = 64 };
 
@@ -30,17 +29,37 @@ struct rebuild_chain {
  * Without any, the attempt finds out which chains have some. */
 enum err rebuild_order(const char *directory, const struct rebuild_chain *chains, uint32_t count);
 
+enum rebuild_cause {
+    REBUILD_IF_DUE, /* there is an order, or the manifest is damaged */
+    /* The same, or if records are lost that no repair brings back: the core has stopped lately at a
+     * record that it could not read, and would do so again. */
+    REBUILD_IF_STUCK,
+    REBUILD_ANYWAY, /* the store is of no use as it is, so no loss is a reason to keep it */
+};
+
+struct rebuild_options {
+    const char *directory; /* the node's */
+    struct uuid cluster;
+    uint64_t cache_bytes;
+    uint64_t write_buffer_bytes;
+    enum rebuild_cause cause;
+};
+
 struct rebuild_result {
-    bool is_done; /* there was an order, and the store is a new one */
+    bool is_done; /* the store is a new one */
     bool has_failed;
     bool lacked_space;                   /* that is why it failed */
     uint32_t unread[REBUILD_CHAINS_MAX]; /* not in the order, and damaged too: it failed for them */
     uint32_t unread_count;
+    uint32_t incomplete_count;         /* replicas that may lack acknowledged writes */
+    char damage[KV_LOSSES_TEXT_BYTES]; /* the first that was found, or empty */
 };
 
 /* Before the store is opened. Whatever goes wrong, the old store is there: the node goes on with
  * it; ret_text says why. An error: it is not, because a new one stands half in its place. */
-enum err rebuild_run(const char *directory, uint64_t cache_bytes, uint64_t write_buffer_bytes,
-                     struct rebuild_result *ret_result, char *ret_text, size_t text_size);
+enum err rebuild_run(const struct rebuild_options *options, struct rebuild_result *ret_result,
+                     char *ret_text, size_t text_size);
+/* Logs the result; `failure` is the text of rebuild_run. */
+void rebuild_log(const char *directory, const struct rebuild_result *result, const char *failure);
 
 #endif

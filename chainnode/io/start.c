@@ -16,7 +16,6 @@
 #include "base/features.h"
 #include "base/store/kv_read_ahead.h"
 #include "base/store/kv_store.h"
-#include "base/store/rebuild/kv_rebuild.h"
 #include "base/store/space/kv_space.h"
 #include "base/store/value_log/value_log.h"
 #include "base/system/clock.h"
@@ -53,6 +52,8 @@ enum {
     COLLECT_BYTES_MAX = 4 << 20,
     ASKED_SCRUB_RATE = 100 << 20, /* somebody waits for it */
 };
+
+#define KEEP_DIRECTORY ". Keep the directory: catena salvage exports its objects"
 
 struct worker {
     struct node node; /* first, so that the worker can be the context of coding/callbacks.h */
@@ -321,24 +322,30 @@ static enum err start_identity(struct worker *worker)
     return identity_start(node->identity, clock_wall_ms(), worker->text, TEXT_BYTES);
 }
 
-/* If the process before found a table that cannot be read. */
-static enum err start_rebuild(struct worker *worker)
+static enum err start_rebuild(struct worker *worker, enum rebuild_cause cause)
 {
     const struct node_settings *settings = worker->node.settings;
+    const struct rebuild_options options = {.directory = settings->own.directory,
+                                            .cluster = worker->node.identity->cluster,
+                                            .cache_bytes = settings->cache_bytes,
+                                            .write_buffer_bytes = settings->write_buffer_bytes,
+                                            .cause = cause};
     struct rebuild_result *result = &worker->rebuild;
     char text[TEXT_BYTES] = "";
-    char quoted[TEXT_BYTES];
-    enum err err = rebuild_run(settings->own.directory, settings->cache_bytes,
-                               settings->write_buffer_bytes, result, text, sizeof text);
+    enum err err = rebuild_run(&options, result, text, sizeof text);
     if (err != ERR_OK)
         text_format(worker->text, TEXT_BYTES,
                     "the store in %.200s was rebuilt, but cannot be moved into place: %.200s",
                     settings->own.directory, text);
-    if (result->is_done)
-        log_info("store_written_anew", "dir=%s", settings->own.directory);
-    if (result->has_failed)
-        log_error("store_not_written_anew", "unread_chains=%u text=%s", result->unread_count,
-                  log_quote(slice_of_text(text), quoted, sizeof quoted));
+    if (result->has_failed && cause == REBUILD_ANYWAY) {
+        text_format(worker->text, TEXT_BYTES,
+                    "the store in %.100s is damaged, and its recovery has failed (%.200s). Remove "
+                    "that cause and start again. Keep the directory: catena salvage exports its "
+                    "objects",
+                    settings->own.directory, text);
+        err = ERR_CORRUPT;
+    }
+    rebuild_log(settings->own.directory, result, text);
     /* Once more only if there is something new to salvage. */
     worker->node.can_rebuild = !result->has_failed || result->unread_count > 0;
     uint64_t total_bytes;
@@ -359,25 +366,25 @@ static enum err open_store(struct worker *worker, char text[TEXT_BYTES])
     return kv_store_open(&families.options, &worker->store, text, TEXT_BYTES);
 }
 
-static enum err start_store(struct worker *worker)
+/* With `is_recovered`, a corrupt store is an error. */
+static enum err start_store(struct worker *worker, bool is_recovered)
 {
     const struct node_settings *settings = worker->node.settings;
     char text[TEXT_BYTES] = "";
     char quoted[TEXT_BYTES];
     enum err err = open_store(worker, text);
-    /* RocksDB compacts as soon as it is open, and that has met a corrupt block. */
-    if (err == ERR_CORRUPT && !worker->rebuild.has_failed && kv_rebuild_may_help(text) &&
-        rebuild_order(settings->own.directory, NULL, 0) == ERR_OK &&
-        start_rebuild(worker) == ERR_OK)
+    if (err == ERR_CORRUPT && !is_recovered) {
+        log_error("store_damaged", "text=%s",
+                  log_quote(slice_of_text(text), quoted, sizeof quoted));
+        err = start_rebuild(worker, REBUILD_ANYWAY);
+        if (err != ERR_OK)
+            return err;
         err = open_store(worker, text);
+    }
     if (err != ERR_OK) {
-        const char *advice =
-            err != ERR_CORRUPT
-                ? ""
-                : "; if other nodes have replicas of its chains, start it with an empty directory "
-                  "to resync them. Keep this one until catena status --check passes";
         text_format(worker->text, TEXT_BYTES, "cannot open the store in %.200s: %s (%.200s)%s",
-                    settings->own.directory, err_text(err), text, advice);
+                    settings->own.directory, err_text(err), text,
+                    err == ERR_CORRUPT ? KEEP_DIRECTORY : "");
         return err;
     }
     worker->has_lost_values = text[0] != '\0';
@@ -516,10 +523,24 @@ static enum err start_core(struct worker *worker)
     enum err err = cn_core_new(&options, random_seed(), node->now_us, node->kv, &node->core);
     if (err != ERR_OK)
         text_format(worker->text, TEXT_BYTES,
-                    "the store in %.300s cannot be read: %s; start with an empty directory and let "
-                    "the cluster resync it",
+                    "the store in %.300s cannot be read: %s" KEEP_DIRECTORY,
                     settings->own.directory, err_text(err));
     return err;
+}
+
+/* The store has opened, but the core has met a corrupt block in it. */
+static enum err start_core_recovered(struct worker *worker)
+{
+    char quoted[TEXT_BYTES];
+    log_error("store_damaged", "text=%s",
+              log_quote(slice_of_text("records that a start needs cannot be read"), quoted,
+                        sizeof quoted));
+    kv_store_close(worker->store);
+    worker->node.store = worker->store = NULL;
+    enum err err = start_rebuild(worker, REBUILD_ANYWAY);
+    if (err == ERR_OK)
+        err = start_store(worker, true);
+    return err == ERR_OK ? start_core(worker) : err;
 }
 
 static void start_threads(struct worker *worker)
@@ -626,17 +647,23 @@ static enum err start(struct worker *worker)
     enum err err = node_figures_open(&worker->node, worker->text, TEXT_BYTES);
     if (err == ERR_OK)
         err = start_identity(worker);
+    uint32_t suspect;
+    bool is_stuck =
+        corrupt_restart_is_recent(worker->node.settings->own.directory, clock_wall_ms(), &suspect);
     if (err == ERR_OK)
-        err = start_rebuild(worker);
+        err = start_rebuild(worker, is_stuck ? REBUILD_IF_STUCK : REBUILD_IF_DUE);
     if (err == ERR_OK)
         err = values_dir_open(worker->node.identity, worker->node.settings->values_dir,
                               &worker->values_lock, worker->text, TEXT_BYTES);
     if (err == ERR_OK)
-        err = start_store(worker);
+        err = start_store(worker, false);
     if (err == ERR_OK)
         err = start_network(worker);
-    if (err == ERR_OK)
-        err = start_core(worker);
+    if (err != ERR_OK)
+        return err;
+    err = start_core(worker);
+    if (err == ERR_CORRUPT)
+        err = start_core_recovered(worker);
     if (err == ERR_OK)
         start_threads(worker);
     return err;

@@ -11,6 +11,8 @@ enum {
     JOURNAL_PATH_BYTES = 4096,
 };
 
+#define JOURNAL_SYNCED_ATTRIBUTE "user.catena.synced" /* u64, big-endian */
+
 enum journal_kind { JOURNAL_BEGIN = 1, JOURNAL_GROUP = 2, JOURNAL_MARK = 3, JOURNAL_SEAL = 4 };
 
 struct journal_header {

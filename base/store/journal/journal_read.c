@@ -5,9 +5,11 @@
 #include <stdio.h>
 #include <sys/stat.h>
 #include <sys/uio.h>
+#include <sys/xattr.h>
 #include <unistd.h>
 
 #include "base/buf.h"
+#include "base/bytes.h"
 #include "base/hash.h"
 #include "base/store/journal/journal_format.h"
 #include "base/system/disk_read.h"
@@ -233,6 +235,19 @@ static enum err find_oldest(const struct reading *reading, uint64_t *ret_oldest)
     return err;
 }
 
+static enum err check_end(const struct reading *reading)
+{
+    char path[JOURNAL_PATH_BYTES];
+    uint8_t synced[8];
+    if (getxattr(journal_path(reading->directory, reading->newest, path), JOURNAL_SYNCED_ATTRIBUTE,
+                 synced, sizeof synced) != sizeof synced ||
+        bytes_get_u64(synced) <= reading->sequence)
+        return ERR_OK;
+    return tell(reading, ERR_CORRUPT, "updates %llu to %llu are missing at the end of segment %llu",
+                (unsigned long long)reading->sequence + 1,
+                (unsigned long long)bytes_get_u64(synced), (unsigned long long)reading->newest);
+}
+
 enum err journal_read(const char *directory, journal_visit *visit, void *context,
                       struct journal_end *ret_end, char *ret_text, size_t text_size)
 {
@@ -262,6 +277,8 @@ enum err journal_read(const char *directory, journal_visit *visit, void *context
         }
         contents_release(&contents);
     }
+    if (err == ERR_OK)
+        err = check_end(&reading);
     if (err == ERR_OK)
         *ret_end = (struct journal_end){.segment = reading.newest,
                                         .sequence = reading.sequence,

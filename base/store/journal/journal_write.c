@@ -5,9 +5,11 @@
 #include <fcntl.h>
 #include <stdio.h>
 #include <sys/stat.h>
+#include <sys/xattr.h>
 #include <unistd.h>
 
 #include "base/buf.h"
+#include "base/bytes.h"
 #include "base/contract.h"
 #include "base/hash.h"
 #include "base/store/journal/journal_format.h"
@@ -178,6 +180,9 @@ enum err journal_mark(struct journal *journal)
     if (journal->is_marked || journal->synced != journal->sequence)
         return journal->latched;
     journal->is_marked = true;
+    uint8_t synced[8];
+    bytes_put_u64(synced, journal->synced);
+    (void)fsetxattr(journal->fd, JOURNAL_SYNCED_ATTRIBUTE, synced, sizeof synced, 0);
     return append(journal, JOURNAL_MARK, slice_of(NULL, 0), &place);
 }
 

@@ -1,54 +1,57 @@
-/* Replacing a store that has a corrupt table: RocksDB neither compacts over such a table nor gives
- * it up, and sooner or later it writes nothing more.
+/* Replacing a damaged store by what the tolerant reader (recover/kv_recover.h) makes of it.
  *
- * The new store is a clone (kv_clone.h) without the corrupt tables. In their key ranges it lacks
- * records, and shows some that they had replaced or deleted. Copying a range from the old store
- * writes just these differences, so the space needed is about the size of the corrupt tables.
+ * The new store shares the intact files of the old one by hard links, so it needs about the space
+ * of the damaged ones. The old one is only read, and no process has it open. Large values stay
+ * where they are: the value log moves to the new store, and what no record names any more is
+ * collected there. The damaged files are kept beside the store, in a directory of its name and
+ * ".damaged".
  *
- * While no process has the store open. The old one is only read. Large values stay where they are:
- * the log of values moves to the new store, and what no row names any more is collected there.
- *
- *   kv_rebuild_begin -> kv_rebuild_copy* or kv_rebuild_erase for EVERY key -> kv_rebuild_finish
- *   kv_rebuild_swap, now and after a crash: the first three are done again unless they were whole
+ *   kv_rebuild_begin -> the owner acts on the losses -> kv_rebuild_finish
+ *   kv_rebuild_swap, now and after a crash: the steps before are done again unless they were whole
  */
 #ifndef CATENA_BASE_STORE_KV_REBUILD_H
 #define CATENA_BASE_STORE_KV_REBUILD_H
 
-#include "base/kv_gap.h"
 #include "base/store/kv_store.h"
+#include "base/store/recover/kv_losses.h"
+
+#define KV_REBUILD_DAMAGED_SUFFIX ".damaged"
 
 struct kv_rebuild;
 
-/* Reads all tables. Options and errors are those of kv_store_open; the families must outlive the
- * rebuild. */
+/* Before a store is opened. True: its manifest is damaged or cut short. RocksDB may take that for a
+ * torn write, open an older state, and delete the newer SST files. */
+bool kv_rebuild_is_due(const char *directory);
+
+/* Reads all SST files. Options and errors are those of kv_recover_open. */
 enum err kv_rebuild_begin(const struct kv_store_options *options, struct kv_rebuild **ret_rebuild,
                           char *ret_text, size_t text_size);
-/* The old rows; in families with external values they are not what was put. */
-struct kv kv_rebuild_source(struct kv_rebuild *rebuild);
-/* Copies the rows of [from, to); empty slices are no bounds. ERR_CORRUPT: some cannot be read; the
- * rebuilding may go on with others. Else errors as for writing. */
-enum err kv_rebuild_copy(struct kv_rebuild *rebuild, unsigned family, struct slice from,
-                         struct slice to, char *ret_text, size_t text_size);
-/* The same from *next on. After ERR_CORRUPT, *next is the first key that was not copied. */
-enum err kv_rebuild_copy_from(struct kv_rebuild *rebuild, unsigned family, struct kv_gap_key *next,
-                              struct slice to, char *ret_text, size_t text_size);
-/* The new store has no rows in [from, to). Errors as for writing. */
+const struct kv_losses *kv_rebuild_losses(const struct kv_rebuild *rebuild);
+/* The new store. Its records are as they lie there: in families with external values they are not
+ * what was put. */
+struct kv kv_rebuild_interface(struct kv_rebuild *rebuild);
+/* The head (base/kv.h) of such a record of a family without external_min_bytes. */
+struct slice kv_rebuild_head(const struct kv_rebuild *rebuild, unsigned family,
+                             struct slice record);
+
+/* In the functions below an empty slice is no bound, and errors are as for writing. */
+
+/* Whether [from, to) has a record that a lost one may have replaced or deleted. */
+enum err kv_rebuild_has_outdated(struct kv_rebuild *rebuild, unsigned family, struct slice from,
+                                 struct slice to, bool *ret_has_some);
+/* Deletes these records. */
+enum err kv_rebuild_erase_outdated(struct kv_rebuild *rebuild, unsigned family, struct slice from,
+                                   struct slice to, char *ret_text, size_t text_size);
+/* Deletes all records of [from, to). */
 enum err kv_rebuild_erase(struct kv_rebuild *rebuild, unsigned family, struct slice from,
                           struct slice to, char *ret_text, size_t text_size);
-/* For a range that no walk can pass: keeps the records that the old store returns by key, and
- * erases the others. A corrupt block may span any number of intact records of other tables. */
-enum err kv_rebuild_copy_gap(struct kv_rebuild *rebuild, unsigned family, struct slice from,
-                             struct slice to, char *ret_text, size_t text_size);
-/* Writes a batch of puts into the new store, in families without external values. */
+/* Writes a batch into the new store, in families without external values. */
 enum err kv_rebuild_write(struct kv_rebuild *rebuild, const struct kv_batch *batch, char *ret_text,
                           size_t text_size);
-/* What was copied is whole and on stable storage after ERR_OK. Frees it in any case. */
+/* The new store is whole and on stable storage after ERR_OK. Frees the rebuild in any case. */
 enum err kv_rebuild_finish(struct kv_rebuild *rebuild, char *ret_text, size_t text_size);
-/* Drops what was copied; the old store is as it was. NULL is allowed. */
+/* Drops the new store; the old one is as it was. NULL is allowed. */
 void kv_rebuild_abandon(struct kv_rebuild *rebuild);
-
-/* Whether the text of an error of kv_store_open names a corrupt table. */
-bool kv_rebuild_may_help(const char *error_text);
 
 /* Is there a new store that is whole and has not taken the old one's place yet? */
 bool kv_rebuild_is_whole(const char *directory);

@@ -1,28 +1,10 @@
 #include "base/store/recover/kv_log_file.h"
 
-enum { BLOCK_BYTES = 32768, HEADER_BYTES = 7, AT_LENGTH = 4, AT_TYPE = 6 };
+#include "base/store/rocksdb/kv_format.h"
+
+enum { BLOCK_BYTES = KV_FORMAT_LOG_BLOCK_BYTES, HEADER_BYTES = KV_FORMAT_LOG_HEADER_BYTES };
+enum { AT_LENGTH = 4, AT_TYPE = 6 };
 enum fragment { FRAGMENT_FULL = 1, FRAGMENT_FIRST = 2, FRAGMENT_MIDDLE = 3, FRAGMENT_LAST = 4 };
-
-static uint32_t crc_add(uint32_t crc, uint8_t byte)
-{
-    static const uint32_t nibbles[16] = {
-        0x00000000, 0x105ec76f, 0x20bd8ede, 0x30e349b1, 0x417b1dbc, 0x5125dad3,
-        0x61c69362, 0x7198540d, 0x82f63b78, 0x92a8fc17, 0xa24bb5a6, 0xb21572c9,
-        0xc38d26c4, 0xd3d3e1ab, 0xe330a81a, 0xf36e6f75,
-    };
-    crc ^= byte;
-    crc = crc >> 4 ^ nibbles[crc & 15];
-    return crc >> 4 ^ nibbles[crc & 15];
-}
-
-static uint32_t checksum_of(uint8_t type, struct slice data)
-{
-    uint32_t crc = crc_add(UINT32_MAX, type);
-    for (size_t i = 0; i < data.length; i++)
-        crc = crc_add(crc, data.data[i]);
-    crc = ~crc;
-    return (crc >> 15 | crc << 17) + UINT32_C(0xa282ead8);
-}
 
 static size_t left_in_block(size_t offset)
 {
@@ -50,7 +32,8 @@ static uint8_t fragment_at(struct slice file, size_t at, struct slice *ret_data)
     uint8_t type = file.data[at + AT_TYPE];
     *ret_data = slice_of(file.data + at + HEADER_BYTES, end - at - HEADER_BYTES);
     return type >= FRAGMENT_FULL && type <= FRAGMENT_LAST &&
-                   checksum_of(type, *ret_data) == kv_get_fixed(file.data + at, 4)
+                   kv_format_crc(slice_of(file.data + at + AT_TYPE, 1 + ret_data->length)) ==
+                       kv_get_fixed(file.data + at, 4)
                ? type
                : 0;
 }
@@ -110,9 +93,13 @@ void kv_log_file_append(struct text *file, struct slice record)
         struct slice data = kv_take_bytes(&input, is_last ? input.rest.length : room);
         uint8_t type = is_first ? (is_last ? FRAGMENT_FULL : FRAGMENT_FIRST)
                                 : (is_last ? FRAGMENT_LAST : FRAGMENT_MIDDLE);
-        kv_put_fixed(file, checksum_of(type, data), 4);
+        size_t at = file->length;
+        kv_put_fixed(file, 0, 4);
         kv_put_fixed(file, data.length, 2);
         kv_put_fixed(file, type, 1);
         text_append_bytes(file, data);
+        uint32_t crc = kv_format_crc(slice_of(file->data + at + AT_TYPE, 1 + data.length));
+        for (unsigned i = 0; i < 4; i++)
+            file->data[at + i] = (char)(crc >> 8 * i);
     }
 }

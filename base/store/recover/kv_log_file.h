@@ -1,7 +1,5 @@
-/* The format of RocksDB's manifest and of its own WAL (db/log_format.h). Only for this folder.
- *
- *   the file is cut into blocks of 32 KiB, and a record into fragments that stay within a block
- *   fragment  masked CRC-32C of type and data u32, length u16, type u8, data */
+/* RocksDB's manifest and its own WAL as lists of records (rocksdb/kv_format.h). Only for this
+ * folder. */
 #ifndef CATENA_BASE_STORE_KV_LOG_FILE_H
 #define CATENA_BASE_STORE_KV_LOG_FILE_H
 

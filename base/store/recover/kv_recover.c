@@ -279,9 +279,16 @@ enum err kv_recover_open_writable(const struct kv_store_options *options, const 
     char values[PATH_MAX];
     struct kv_recover *recover;
     enum err err = begin(options, directory, KV_LINK_HARD, &recover, ret_text, text_size);
+    struct stat status;
+    (void)kv_path(options->directory, "values", values);
+    if (err == ERR_OK && lstat(values, &status) == 0 && access(values, F_OK) != 0 &&
+        has_lost_pointers(&recover->assembly)) {
+        err = ERR_NOT_FOUND;
+        if (ret_text != NULL)
+            text_format(ret_text, text_size, "%.200s leads nowhere: mount its disk", values);
+    }
     if (err == ERR_OK)
-        err = open_for_writing(recover, kv_path(options->directory, "values", values), ret_text,
-                               text_size);
+        err = open_for_writing(recover, values, ret_text, text_size);
     return hand_over(recover, err, ret_recover);
 }
 

@@ -3,7 +3,6 @@
 #define CATENA_BASE_STORE_KV_RECOVER_INTERNAL_H
 
 #include "base/store/recover/kv_assembly.h"
-#include "base/store/recover/kv_recover.h"
 
 struct kv_recover {
     struct kv_assembly assembly;

@@ -53,7 +53,6 @@ struct kv_rocksdb_options {
     bool flushes_on_request; /* see kv_rocksdb_stop_automatic_flushes */
     bool may_lack_wal;       /* a missing write-ahead log does not fail the opening */
     bool has_witness;        /* a write-ahead log that has lost a synced write does */
-    bool reads_every_block;  /* cursors step over old versions of a key instead of seeking */
     const char *marker;      /* the name of the marker that the database has, or NULL */
 };
 
@@ -63,8 +62,6 @@ enum err kv_rocksdb_open(const struct kv_rocksdb_options *options, struct kv_roc
                          char *ret_text, size_t text_size);
 /* Flushes and syncs nothing. Cursors and snapshots have ended. NULL is allowed. */
 void kv_rocksdb_close(struct kv_rocksdb *db);
-/* Removes the files of a database that is not open, as far as it can. */
-void kv_rocksdb_destroy(const char *directory);
 
 /* A marker is an empty column family. RocksDB refuses to open the database for a program that does
  * not name it, so it keeps older releases away from a newer format. A database has at most one.

@@ -129,8 +129,6 @@ static rocksdb_options_t *family_options(const struct kv_rocksdb *db,
         options = with_memory_filter(options);
     if (family->place_key_bytes > 0)
         options = with_places(options, family->place_key_bytes);
-    if (given->reads_every_block)
-        rocksdb_options_set_max_sequential_skip_in_iterations(options, UINT64_MAX / 2);
     return options;
 }
 
@@ -319,15 +317,6 @@ void kv_rocksdb_close(struct kv_rocksdb *db)
         mem_free(db->family_names[i]);
     mem_free(db->directory);
     mem_free(db);
-}
-
-void kv_rocksdb_destroy(const char *directory)
-{
-    rocksdb_options_t *options = rocksdb_options_create();
-    char *message = NULL;
-    rocksdb_destroy_db(options, directory, &message);
-    rocksdb_free(message);
-    rocksdb_options_destroy(options);
 }
 
 /* ---- the marker ---- */

@@ -13,8 +13,8 @@ static enum err refuse(const char *family, bool is_older, char *ret_text, size_t
 {
     if (ret_text != NULL)
         text_format(ret_text, text_size,
-                    "the rows of family %s were written %s; this version cannot read them: start "
-                    "with an empty directory",
+                    "the rows of family %s were written %s; this version cannot read them: keep "
+                    "the directory, and start the version that wrote it",
                     family,
                     is_older ? "by an older version, with large values inside"
                              : "by another version, in another format of large values");

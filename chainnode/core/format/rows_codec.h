@@ -13,6 +13,9 @@ struct cn_key cn_key_chunk(uint32_t chain, struct id128 id, uint32_t index);
 struct cn_key cn_key_session(uint32_t chain, uint64_t session);
 struct cn_key cn_key_outcome(uint32_t chain, uint64_t session, uint64_t seq);
 struct cn_key cn_key_pending(uint32_t chain, uint64_t lsn);
+/* As a session floor: every session that was opened before this process began has expired (R137).
+ */
+#define CN_SESSION_FLOOR_ALL UINT64_MAX
 bool cn_state_row_decode(struct slice value, struct cn_state_row *ret_row);
 void cn_state_row_put(struct kv_batch *batch, uint32_t chain, const struct cn_state_row *row);
 /* The store may keep an inline value of at least this size outside of the object's record (D79). */

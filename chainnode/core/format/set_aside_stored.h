@@ -11,8 +11,5 @@ enum err cn_set_aside_stored_next(const struct kv *kv, uint32_t from, struct wir
 /* The same for the copies that no operator has recovered or discarded, also while they are moved.
  */
 enum err cn_set_aside_needed_next(const struct kv *kv, uint32_t from, struct wire_copy *ret_copy);
-/* The same for the copies that are being discarded. */
-enum err cn_set_aside_discarded_next(const struct kv *kv, uint32_t from,
-                                     struct wire_copy *ret_copy);
 
 #endif

@@ -102,9 +102,17 @@ enum err cn_set_aside_needed_next(const struct kv *kv, uint32_t from, struct wir
     return stored_next(kv, from, 1u << WIRE_COPY_MOVING | 1u << WIRE_COPY_SET_ASIDE, ret_copy);
 }
 
-enum err cn_set_aside_discarded_next(const struct kv *kv, uint32_t from, struct wire_copy *ret_copy)
+enum err cn_set_aside_stored_get(const struct kv *kv, uint32_t number,
+                                 struct cn_set_aside *ret_aside)
 {
-    return stored_next(kv, from, 1u << WIRE_COPY_DISCARDING, ret_copy);
+    struct cn_key key = key_of(number);
+    struct buf *record;
+    enum err err = kv_get(kv, CN_FAMILY_META, cn_key_slice(&key), &record);
+    if (err == ERR_OK &&
+        (record == NULL || !decode(cn_key_slice(&key), buf_slice(record), ret_aside)))
+        err = record == NULL ? ERR_NOT_FOUND : ERR_CORRUPT;
+    buf_unref(record);
+    return err;
 }
 
 void cn_set_aside_release(struct cn_core *core)

@@ -15,6 +15,9 @@ struct cn_set_aside {
 };
 
 enum err cn_set_aside_load(struct cn_core *core);
+/* The stored entry. ERR_NOT_FOUND: there is none, and *ret_aside is as it was. */
+enum err cn_set_aside_stored_get(const struct kv *kv, uint32_t number,
+                                 struct cn_set_aside *ret_aside);
 void cn_set_aside_release(struct cn_core *core);
 /* A new entry with an unused number. */
 struct cn_set_aside *cn_set_aside_add(struct cn_core *core);

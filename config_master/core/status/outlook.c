@@ -179,6 +179,61 @@ static void find_starters(const struct cm_core *core, const struct plan_row *row
     }
 }
 
+/* Of a last serving set that is all incomplete, the node whose replica has come farthest. */
+static uint32_t best_incomplete(const struct cm_core *core, const struct plan_row *row)
+{
+    const struct cm_seen *best = cm_seen_find(core, row->chain, row->serving[0].node);
+    for (uint32_t i = 1; i < row->serving_count; i++) {
+        const struct cm_seen *seen = cm_seen_find(core, row->chain, row->serving[i].node);
+        if (seen->applied > best->applied ||
+            (seen->applied == best->applied && seen->member.node < best->member.node))
+            best = seen;
+    }
+    return best->member.node;
+}
+
+static bool is_all_incomplete(const struct cm_core *core, const struct plan_row *row)
+{
+    for (uint32_t i = 0; i < row->serving_count; i++) {
+        const struct cm_seen *seen = cm_seen_find(core, row->chain, row->serving[i].node);
+        if (seen == NULL || (seen->flags & WIRE_REPORT_SYNCING) == 0 ||
+            !cm_member_is_alive(core, seen->member))
+            return false;
+    }
+    return row->serving_count > 0;
+}
+
+/* Whether every chain without a live replica has no other choice than that node. */
+static bool is_choice_of_all(const struct cm_core *core, uint32_t node)
+{
+    for (uint32_t i = 0; i < core->state->chain_count; i++) {
+        const struct plan_row *row = &core->state->chains[i].active;
+        bool lives = false;
+        for (uint32_t k = 0; k < row->members_count; k++)
+            lives = lives || cm_member_is_alive(core, row->members[k]);
+        if (!lives && (!is_all_incomplete(core, row) || best_incomplete(core, row) != node))
+            return false;
+    }
+    return true;
+}
+
+/* R136. */
+static void explain_incomplete(const struct cm_core *core, const struct plan_row *row,
+                               struct wire_message *message, struct wire_trouble *trouble)
+{
+    char chains[16] = "all";
+    uint32_t node = best_incomplete(core, row);
+    if (!is_choice_of_all(core, node))
+        text_format(chains, sizeof chains, "%u", row->chain);
+    trouble->why = slice_of_text("its replicas were recovered from damaged disks");
+    trouble->next = slice_of_text("they may lack acknowledged writes, so it waits for you");
+    trouble->advice = cm_message_format(
+        message,
+        "to serve what is left, run catena admin chain-restart-from %s %u --yes. Lost writes "
+        "are then undone: old or deleted objects may return",
+        chains, node);
+}
+
 static void explain_dead(const struct cm_core *core, const struct plan_row *row,
                          struct wire_message *message, struct wire_trouble *trouble)
 {
@@ -202,6 +257,8 @@ static void explain_dead(const struct cm_core *core, const struct plan_row *row,
                                             "node %u runs on another disk: stop it, mount its own "
                                             "and start it; if that is lost permanently: %s",
                                             found.other_disk, rescue);
+    else if (is_all_incomplete(core, row))
+        explain_incomplete(core, row, message, trouble);
     else
         trouble->advice = cm_message_format(
             message,

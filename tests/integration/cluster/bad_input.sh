@@ -114,7 +114,7 @@ cp "$node2_dir/identity" "$work/copy/identity"
 rm -rf "$work/copy/store"
 mkdir "$work/copy/store"
 echo nonsense >"$work/copy/store/CURRENT"
-refused 1 'cannot open the store .* start it with an empty directory' \
+refused 1 'its recovery has failed .* Keep the directory' \
     "$bin/catena-node" --id 2 --dir "$work/copy" --masters "$CATENA_MASTERS"
 rm -r "$work/copy/store"
 

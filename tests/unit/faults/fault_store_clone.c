@@ -1,11 +1,10 @@
-/* Cloning and rebuilding a store while system calls fail: the store is the old one or the new one,
+/* Rebuilding a store while system calls fail: the store is the old one or the new one,
  * and never lost. The new one lacks the first two records. */
 #include <errno.h>
 #include <stdio.h>
 #include <unistd.h>
 
 #include "base/contract.h"
-#include "base/store/rebuild/kv_clone.h"
 #include "base/store/rebuild/kv_rebuild.h"
 #include "tests/lib/temp_directory.h"
 #include "tests/unit/base/suite.h"
@@ -43,34 +42,11 @@ static enum err make_new_store(void)
     return err;
 }
 
-START_TEST(a_clone_reports_whichever_call_fails)
-{
-    char path[PATH_BYTES];
-    make_store();
-    store_path(".new", path);
-    unsigned call = 0;
-    for (bool has_failed = true; has_failed;) {
-        fail_nth_call(++call, ENOSPC);
-        enum err err = kv_clone_make(options.directory, path);
-        if (err == ERR_OK)
-            err = kv_clone_drop_table(path, 1, 0, 1);
-        has_failed = stop_failing();
-        ck_assert_msg((err != ERR_OK) == has_failed, "call %u: %s", call, err_name(err));
-        temp_directory_remove(path);
-    }
-    ck_assert_uint_gt(call, 20);
-    store_reopen();
-    expect_records(VALUES, 0, RECORDS);
-    store_teardown();
-}
-END_TEST
-
 START_TEST(a_rebuild_that_fails_leaves_only_the_old_store)
 {
     static const char *const calls[][2] = {
-        {"link", ".sst"},
-        {"pread", ".new/journal"},
-        {"rename", ".new/journal"},
+        {"link", ".sst"},         {"link", ".journal"},      {"open", ".new/MANIFEST"},
+        {"open", ".new/CURRENT"}, {"pread", ".new/journal"}, {"rename", ".new/journal"},
         {"rename", ".whole"},
     };
     make_store();
@@ -114,6 +90,5 @@ START_TEST(a_swap_that_fails_at_each_step_is_finished_later)
 }
 END_TEST
 
-SUITE_MAIN("fault_store_clone", a_clone_reports_whichever_call_fails,
-           a_rebuild_that_fails_leaves_only_the_old_store,
+SUITE_MAIN("fault_store_clone", a_rebuild_that_fails_leaves_only_the_old_store,
            a_swap_that_fails_at_each_step_is_finished_later)

@@ -390,17 +390,13 @@ START_TEST(a_corrupt_table_is_replaced_without_room_for_a_copy_of_the_store)
 {
     char text[300] = "";
     struct kv_rebuild *rebuild = NULL;
-    struct slice none = slice_of(NULL, 0);
-    struct slice second = slice_of_text("000001");
     store_mib(20);
     corrupt_table();
     kv_store_close(store);
     store = NULL;
     leave_free(2 * MIB);
     ck_assert_msg(kv_rebuild_begin(&options, &rebuild, text, sizeof text) == ERR_OK, "%s", text);
-    ck_assert_int_eq(kv_rebuild_copy(rebuild, RECORDS, none, second, NULL, 0), ERR_CORRUPT);
-    ck_assert_int_eq(kv_rebuild_erase(rebuild, RECORDS, none, second, NULL, 0), ERR_OK);
-    ck_assert_int_eq(kv_rebuild_copy(rebuild, RECORDS, second, none, NULL, 0), ERR_OK);
+    ck_assert_uint_eq(kv_rebuild_losses(rebuild)->range_count, 1);
     ck_assert_int_eq(kv_rebuild_finish(rebuild, NULL, 0), ERR_OK);
     ck_assert_int_eq(kv_rebuild_swap(directory, NULL, 0), ERR_OK);
     reopen();

@@ -64,14 +64,6 @@ static struct kv_rebuild *begin(void)
     return rebuild;
 }
 
-static enum err copy(struct kv_rebuild *rebuild, unsigned family, unsigned from, unsigned to)
-{
-    char first[16];
-    char last[16];
-    return kv_rebuild_copy(rebuild, family, key_of(from, first), key_of(to, last), text,
-                           sizeof text);
-}
-
 static enum err erase(struct kv_rebuild *rebuild, unsigned family, unsigned from, unsigned to)
 {
     char first[16];
@@ -96,9 +88,7 @@ static void copy_some(void)
 {
     struct kv_rebuild *rebuild = begin();
     ck_assert_int_eq(erase(rebuild, 0, 0, 1000), ERR_OK);
-    ck_assert_int_eq(copy(rebuild, 0, 1000, 2000), ERR_OK);
     ck_assert_int_eq(erase(rebuild, 0, 2000, ROWS), ERR_OK);
-    ck_assert_int_eq(copy(rebuild, CHUNKS, 0, 10), ERR_OK);
     ck_assert_int_eq(erase(rebuild, CHUNKS, 10, 20), ERR_OK);
     ck_assert_int_eq(kv_rebuild_finish(rebuild, text, sizeof text), ERR_OK);
 }
@@ -136,15 +126,28 @@ END_TEST
 
 START_TEST(rows_that_cannot_be_read_are_told_and_others_copied)
 {
-    if (kv_conformance_with_journal())
-        return; /* the table with the formats of the rows would be damaged too */
+    char key[16];
     ck_assert_uint_gt(temp_directory_damage(directory, ".sst", 20),
                       0); /* each table's first block */
     struct kv_rebuild *rebuild = begin();
-    ck_assert_int_eq(copy(rebuild, 0, 0, 2000), ERR_CORRUPT);
-    ck_assert_int_eq(copy(rebuild, 0, 2000, ROWS), ERR_OK);
+    const struct kv_lost_range *lost = &kv_rebuild_losses(rebuild)->ranges[0];
+    ck_assert(lost->family == 0 && slice_equal(buf_slice(lost->from), key_of(0, key)));
+    ck_assert_int_lt(slice_compare(buf_slice(lost->to), key_of(2000, key)), 0);
     kv_rebuild_abandon(rebuild);
     ck_assert(!kv_rebuild_is_whole(directory));
+}
+END_TEST
+
+/* The first block of each table: that of the formats too, and the only one of the pointers. */
+START_TEST(lost_pointers_are_found_in_the_value_log)
+{
+    ck_assert_uint_gt(temp_directory_damage(directory, ".sst", 20), 0);
+    ck_assert_int_eq(kv_rebuild_finish(begin(), text, sizeof text), ERR_OK);
+    ck_assert_int_eq(kv_rebuild_swap(directory, text, sizeof text), ERR_OK);
+    struct kv_store *store = must_open();
+    for (unsigned i = 0; i < 20; i++)
+        expect(store, i, 1);
+    kv_store_close(store);
 }
 END_TEST
 
@@ -169,6 +172,7 @@ int main(void)
     tcase_add_test(tcase, what_was_copied_takes_the_place_of_the_store);
     tcase_add_loop_test(tcase, a_crash_in_the_middle_is_gone_on_from, 0, 4);
     tcase_add_test(tcase, rows_that_cannot_be_read_are_told_and_others_copied);
+    tcase_add_test(tcase, lost_pointers_are_found_in_the_value_log);
     tcase_add_test(tcase, an_abandoned_one_changes_nothing);
     suite_add_tcase(suite, tcase);
     SRunner *runner = srunner_create(suite);

@@ -298,8 +298,8 @@ START_TEST(rows_of_another_format_are_refused)
     store = NULL;
     ck_assert_int_eq(open_with(families, &store, text, sizeof text), ERR_NOT_OURS);
     ck_assert_ptr_null(store);
-    ck_assert_msg(strstr(text, "chunks") != NULL && strstr(text, "empty directory") != NULL, "%s",
-                  text);
+    ck_assert_msg(strstr(text, "chunks") != NULL && strstr(text, "keep the directory") != NULL,
+                  "%s", text);
     remove_directory();
     new_directory();
     kv_store_close(must_open());

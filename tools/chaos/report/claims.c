@@ -23,6 +23,8 @@ static const struct {
     {"event=member-damaged ", DAMAGE},
     {"event=rebuild_ordered ", DAMAGE},
     {"event=store_written_anew ", DAMAGE},
+    {"event=store_damaged ", DAMAGE},
+    {"event=replicas_incomplete ", DAMAGE},
     {"event=values_lost ", DAMAGE},
     {"event=disk-rolled-back ",
      "disk-older older-disk-first disk-lies disk-cloned files-truncated file-lost"},

@@ -292,7 +292,9 @@ START_TEST(a_corrupt_sst_block_costs_its_fragments_and_the_sums)
 
     struct rebuild_result result;
     ck_assert_uint_eq(rebuild_order(directory, NULL, 0), ERR_OK);
-    ck_assert_uint_eq(rebuild_run(directory, MEMORY, MEMORY, &result, text, sizeof text), ERR_OK);
+    const struct rebuild_options options = {
+        .directory = directory, .cache_bytes = MEMORY, .write_buffer_bytes = MEMORY};
+    ck_assert_uint_eq(rebuild_run(&options, &result, text, sizeof text), ERR_OK);
     ck_assert(result.is_done);
     open_store();
     ck_assert_uint_eq(scrub().end, ERR_OK);

@@ -117,8 +117,9 @@ static void order(const uint32_t *chains, uint32_t chain_count, bool is_kept)
 static struct rebuild_result run(void)
 {
     struct rebuild_result result;
-    ck_assert_msg(rebuild_run(directory, CACHE, BUFFERS, &result, text, sizeof text) == ERR_OK,
-                  "%s", text);
+    const struct rebuild_options options = {
+        .directory = directory, .cache_bytes = CACHE, .write_buffer_bytes = BUFFERS};
+    ck_assert_msg(rebuild_run(&options, &result, text, sizeof text) == ERR_OK, "%s", text);
     return result;
 }
 

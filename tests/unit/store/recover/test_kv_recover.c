@@ -4,6 +4,7 @@
 #include <glob.h>
 #include <stdio.h>
 #include <sys/stat.h>
+#include <sys/xattr.h>
 #include <unistd.h>
 
 #include "base/hash.h"
@@ -382,6 +383,8 @@ START_TEST(the_records_behind_a_damaged_one_of_the_wal_are_applied)
         }
         ck_assert(read_damaged(path, FLIPPED, 20).has_lost_writes);
         ck_assert(read_damaged(path, TRUNCATED, 20).has_lost_writes);
+        if (!has_journal || listxattr(path, NULL, 0) > 0)
+            ck_assert(read_damaged(path, TRUNCATED, 10000).has_lost_writes);
         ck_assert(read_damaged(path, MISSING, 0).has_lost_writes);
         globfree(&found);
         temp_directory_remove(root);

@@ -5,6 +5,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/kv_gap.h"
 #include "base/store/kv_store_internal.h"
 #include "base/store/rebuild/kv_rebuild.h"
 #include "base/store/rocksdb/kv_tables.h"
@@ -233,21 +234,9 @@ END_TEST
 static void rebuild_without_gaps(void)
 {
     const struct kv_store_options plain = options();
-    const struct slice to = slice_of_text("z");
     struct kv_rebuild *rebuild = NULL;
     char text[TEXT_BYTES] = "";
     ck_assert_msg(kv_rebuild_begin(&plain, &rebuild, text, sizeof text) == ERR_OK, "%s", text);
-    const struct kv old = kv_rebuild_source(rebuild);
-    struct kv_gap_key next = {.length = 0};
-    enum err err = ERR_OK;
-    while ((err = kv_rebuild_copy_from(rebuild, PLAIN, &next, to, NULL, 0)) == ERR_CORRUPT) {
-        const struct kv_gap_key first = next;
-        const struct slice from = kv_gap_key_slice(&first);
-        ck_assert_int_eq(kv_gap_end(&old, PLAIN, from, to, &next), ERR_OK);
-        ck_assert_int_eq(
-            kv_rebuild_copy_gap(rebuild, PLAIN, from, kv_gap_key_slice(&next), NULL, 0), ERR_OK);
-    }
-    ck_assert_int_eq(err, ERR_OK);
     ck_assert_int_eq(kv_rebuild_finish(rebuild, NULL, 0), ERR_OK);
     ck_assert_int_eq(kv_rebuild_swap(directory, NULL, 0), ERR_OK);
 }

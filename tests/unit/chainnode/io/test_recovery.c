@@ -1,0 +1,281 @@
+/* What a node makes of the losses of a store that it has to recover (R135 to R137). */
+#include <glob.h>
+#include <stdio.h>
+#include <unistd.h>
+
+#include "base/system/file.h"
+#include "base/text.h"
+#include "chainnode/core/format/disk_chains.h"
+#include "chainnode/core/format/gaps.h"
+#include "chainnode/core/format/rows_codec.h"
+#include "chainnode/core/format/rows_sum.h"
+#include "chainnode/core/replica/set_aside_table.h"
+#include "chainnode/io/families.h"
+#include "chainnode/io/rebuild.h"
+#include "tests/lib/temp_directory.h"
+#include "tests/unit/base/suite.h"
+
+enum { MEMORY = 8 << 20, CHAINS = 2, KEYS = 4, PATH_BYTES = 400 };
+
+static char directory[256];
+static char text[512];
+static struct kv_store *store;
+static struct kv kv;
+static uint64_t versions[CHAINS][KEYS];
+static const struct uuid cluster = {{1}};
+
+static void open_store(void)
+{
+    struct families families;
+    families_layout(directory, MEMORY, MEMORY, &families);
+    families.options.journal = true;
+    families.options.never_compacts = true;
+    ck_assert_msg(kv_store_open(&families.options, &store, text, sizeof text) == ERR_OK, "%s",
+                  text);
+    kv = kv_store_interface(store);
+}
+
+static struct cn_key key_of(uint32_t chain, unsigned number)
+{
+    const uint8_t name = (uint8_t)('a' + number);
+    return cn_key_object(chain, 1, slice_of(&name, 1));
+}
+
+static void write_and_flush(struct kv_batch *batch)
+{
+    ck_assert_int_eq(kv_store_write(store, batch, true, NULL, 0), ERR_OK);
+    ck_assert_int_eq(kv_store_flush(store, NULL, 0), ERR_OK);
+    kv_batch_free(batch);
+}
+
+/* Gives the keys [from, to) of a chain this version, in new SST files of objects, sessions and
+ * META.
+ */
+static void write_version(uint32_t chain, unsigned from, unsigned to, uint64_t version)
+{
+    struct kv_batch *batch = kv_batch_new();
+    struct cn_sum_row sum = {.at = {1, version}};
+    for (unsigned i = 0; i < KEYS; i++) {
+        struct cn_key key = key_of(chain, i);
+        if (i >= from && i < to) {
+            versions[chain][i] = version;
+            cn_inline_row_put(batch, &key, &(struct cn_row_facts){.version = {1, version}}, NULL);
+        }
+        struct content_sum part = content_sum_of(content_sum_seed(&cluster), CN_FAMILY_OBJECTS,
+                                                 cn_key_slice(&key), 1, versions[chain][i], 0);
+        content_sum_add(&sum.sum, &part);
+    }
+    cn_session_row_put(batch, chain, version, &(struct cn_session_state){.exists = true});
+    cn_sum_row_put(batch, chain, &sum);
+    cn_state_row_put(batch, chain,
+                     &(struct cn_state_row){.committed = sum.at, .is_complete = true});
+    write_and_flush(batch);
+}
+
+/* Each family has three files: of chain 0, of chain 1, and of two newer records of chain 0. */
+static void set_up(void)
+{
+    temp_directory_make(directory, sizeof directory);
+    open_store();
+    write_version(0, 0, KEYS, 1);
+    write_version(1, 0, KEYS, 1);
+    write_version(0, 1, 3, 2);
+}
+
+static void tear_down(void)
+{
+    kv_store_close(store);
+    temp_directory_remove(directory);
+}
+
+/* The path of the family's n-th SST file. */
+static const char *table_of(const char *family, unsigned n, char path[PATH_BYTES])
+{
+    char property[32];
+    glob_t found;
+    text_format(property, sizeof property, "name%s", family);
+    ck_assert_int_eq(
+        glob(text_format(path, PATH_BYTES, "%s/store/*.sst", directory), 0, NULL, &found), 0);
+    for (size_t i = 0; i < found.gl_pathc; i++) {
+        struct buf *bytes = NULL;
+        ck_assert_int_eq(file_read(found.gl_pathv[i], MEMORY, &bytes), ERR_OK);
+        if (memmem(bytes->data, bytes->length, property, strlen(property)) != NULL && n-- == 0)
+            text_format(path, PATH_BYTES, "%s", found.gl_pathv[i]);
+        buf_unref(bytes);
+    }
+    globfree(&found);
+    return path;
+}
+
+static void lose(const char *family, unsigned n)
+{
+    char path[PATH_BYTES];
+    ck_assert_int_eq(unlink(table_of(family, n, path)), 0);
+}
+
+static void corrupt(const char *name)
+{
+    char path[PATH_BYTES];
+    text_format(path, sizeof path, "%s/store%s", directory,
+                strcmp(name, ".journal") == 0 ? "/journal" : "");
+    ck_assert_uint_gt(temp_directory_damage(path, name, 10), 0);
+}
+
+static void corrupt_file(const char *pattern)
+{
+    char path[PATH_BYTES];
+    glob_t found;
+    text_format(path, sizeof path, "%s/store/%s", directory, pattern);
+    ck_assert_int_eq(glob(path, 0, NULL, &found), 0);
+    corrupt(strrchr(found.gl_pathv[0], '/') + 1);
+    globfree(&found);
+}
+
+static struct rebuild_result recover(enum rebuild_cause cause)
+{
+    const struct rebuild_options options = {directory, cluster, MEMORY, MEMORY, cause};
+    struct rebuild_result result;
+    kv_store_close(store);
+    ck_assert_int_eq(rebuild_run(&options, &result, text, sizeof text), ERR_OK);
+    ck_assert_msg(!result.has_failed, "%s", text);
+    open_store();
+    return result;
+}
+
+static struct buf *record_of(unsigned family, struct cn_key key)
+{
+    struct buf *record;
+    ck_assert_int_eq(kv_get(&kv, family, cn_key_slice(&key), &record), ERR_OK);
+    return record;
+}
+
+static bool has(unsigned family, struct cn_key key)
+{
+    struct buf *record = record_of(family, key);
+    bool is_there = record != NULL;
+    buf_unref(record);
+    return is_there;
+}
+
+static struct cn_state_row state_of(uint32_t chain)
+{
+    struct cn_state_row state;
+    struct buf *record = record_of(CN_FAMILY_META, cn_key_state(chain));
+    ck_assert(cn_state_row_decode(buf_slice(record), &state));
+    buf_unref(record);
+    return state;
+}
+
+/* `objects` has a character for each key: x if it has a record. */
+static void expect(uint32_t chain, bool is_complete, bool has_gaps, const char *objects)
+{
+    ck_assert(state_of(chain).is_complete == is_complete);
+    ck_assert(has(CN_FAMILY_META, cn_key_gaps(chain)) == has_gaps);
+    for (unsigned i = 0; i < KEYS; i++)
+        ck_assert(has(CN_FAMILY_OBJECTS, key_of(chain, i)) == (objects[i] == 'x'));
+}
+
+START_TEST(a_guessed_list_of_files_counts_as_far_as_the_checksums_confirm_it)
+{
+    set_up();
+    corrupt_file("MANIFEST-*");
+    struct rebuild_result result = recover(REBUILD_IF_DUE);
+    ck_assert(result.is_done && result.incomplete_count == 0);
+    expect(0, true, false, "xxxx");
+    corrupt_file("MANIFEST-*");
+    lose("objects", 2);
+    ck_assert_uint_eq(recover(REBUILD_IF_DUE).incomplete_count, 1);
+    expect(0, false, false, "xxxx");
+    expect(1, true, false, "xxxx");
+    tear_down();
+}
+END_TEST
+
+START_TEST(records_that_a_corrupt_block_had_replaced_become_a_gap)
+{
+    char path[PATH_BYTES];
+    set_up();
+    corrupt(strrchr(table_of("objects", 2, path), '/') + 1);
+    ck_assert(!recover(REBUILD_IF_STUCK).is_done);
+    ck_assert_uint_eq(recover(REBUILD_ANYWAY).incomplete_count, 0);
+    expect(0, true, true, "x--x");
+    expect(1, true, false, "xxxx");
+    tear_down();
+}
+END_TEST
+
+START_TEST(a_missing_file_is_a_gap_unless_older_records_lie_under_it)
+{
+    set_up();
+    lose("objects", 1);
+    lose("objects", 1);
+    ck_assert_uint_eq(recover(REBUILD_ANYWAY).incomplete_count, 1);
+    expect(0, false, false, "xxxx");
+    expect(1, true, true, "----");
+    tear_down();
+}
+END_TEST
+
+START_TEST(a_missing_file_whose_records_were_all_replaced_costs_nothing)
+{
+    set_up();
+    write_version(0, 1, 3, 3);
+    lose("objects", 2);
+    ck_assert(recover(REBUILD_ANYWAY).is_done);
+    expect(0, true, false, "xxxx");
+    tear_down();
+}
+END_TEST
+
+START_TEST(a_damaged_wal_leaves_no_replica_complete)
+{
+    set_up();
+    corrupt(".journal");
+    ck_assert_uint_eq(recover(REBUILD_ANYWAY).incomplete_count, CHAINS);
+    expect(0, false, false, "xxxx");
+    expect(1, false, false, "xxxx");
+    tear_down();
+}
+END_TEST
+
+START_TEST(records_whose_entry_in_meta_is_lost_get_a_new_one)
+{
+    set_up();
+    struct kv_batch *batch = kv_batch_new();
+    struct cn_key key = key_of(CN_SET_ASIDE_FIRST, 0);
+    struct cn_set_aside aside = {
+        .copy = {.number = CN_SET_ASIDE_FIRST, .state = WIRE_COPY_SET_ASIDE}};
+    cn_set_aside_put(&aside, batch);
+    cn_inline_row_put(batch, &key, &(struct cn_row_facts){.version = {1, 1}}, NULL);
+    write_and_flush(batch);
+    lose("meta", 3);
+    lose("meta", 1);
+    ck_assert_uint_eq(recover(REBUILD_ANYWAY).incomplete_count, CHAINS);
+    expect(1, false, false, "xxxx");
+    ck_assert_int_eq(cn_set_aside_stored_get(&kv, CN_SET_ASIDE_FIRST, &aside), ERR_OK);
+    ck_assert(aside.copy.objects == 1 && aside.copy.flags == WIRE_COPY_INCOMPLETE);
+    tear_down();
+}
+END_TEST
+
+START_TEST(all_sessions_of_a_replica_expire_if_some_are_lost)
+{
+    char path[PATH_BYTES];
+    set_up();
+    corrupt(strrchr(table_of("sessions", 2, path), '/') + 1);
+    ck_assert(recover(REBUILD_IF_STUCK).is_done);
+    expect(0, true, true, "xxxx");
+    ck_assert(state_of(0).session_floor == CN_SESSION_FLOOR_ALL && state_of(0).trust.is_unverified);
+    ck_assert(!has(CN_FAMILY_SESSIONS, cn_key_session(0, 1)));
+    ck_assert(state_of(1).session_floor == 0 && has(CN_FAMILY_SESSIONS, cn_key_session(1, 1)));
+    tear_down();
+}
+END_TEST
+
+SUITE_MAIN("recovery", a_guessed_list_of_files_counts_as_far_as_the_checksums_confirm_it,
+           records_that_a_corrupt_block_had_replaced_become_a_gap,
+           a_missing_file_is_a_gap_unless_older_records_lie_under_it,
+           a_missing_file_whose_records_were_all_replaced_costs_nothing,
+           a_damaged_wal_leaves_no_replica_complete,
+           records_whose_entry_in_meta_is_lost_get_a_new_one,
+           all_sessions_of_a_replica_expire_if_some_are_lost)
