@@ -22,8 +22,8 @@ enum {
     COMPACTION_BYTES_MAX = 25 * TABLE_BYTES_MAX,
     /* Smaller than RocksDB's: a damaged manifest is replaced by filling it up (D153). */
     MANIFESTS_PER_DISK = 1 << 17,
-    MANIFEST_BYTES_MIN = 1 << 20,
-    MANIFEST_BYTES_MAX = 32 << 20,
+    STORE_MANIFEST_BYTES_MIN = 1 << 20,
+    STORE_MANIFEST_BYTES_MAX = 32 << 20,
     WAL_TABLES = 8,
     MANIFEST_STEP_BYTES = 64 << 10,
     TABLE_OVERHEAD_BYTES = 8 << 10, /* a file's footer, and the rest of its last disk block */
@@ -126,8 +126,9 @@ static struct kv_rocksdb_sizes sizes_of(const struct kv_headroom *headroom, uint
         .base_level_bytes = smaller(BASE_LEVEL_TABLES * table_bytes, BASE_LEVEL_BYTES_MAX),
         .compaction_bytes_max = headroom->compaction_bytes_max,
         .wal_bytes_max = smaller(wal_bytes_max, WAL_TABLES * table_bytes),
-        .manifest_bytes_max = larger(MANIFEST_BYTES_MIN,
-                                     smaller(disk_bytes / MANIFESTS_PER_DISK, MANIFEST_BYTES_MAX)),
+        .manifest_bytes_max =
+            larger(STORE_MANIFEST_BYTES_MIN,
+                   smaller(disk_bytes / MANIFESTS_PER_DISK, STORE_MANIFEST_BYTES_MAX)),
         .manifest_preallocation_bytes = MANIFEST_STEP_BYTES,
     };
 }
