@@ -145,8 +145,8 @@ enum {
     WIRE_REPORT_LOST = 1024u,    /* no running node has some of the sender's corrupt pieces */
     WIRE_REPORT_BLOCKED = 2048u, /* the sender cannot join until an operator acts (R62) */
     WIRE_REPORT_SEEKS = 4096u,   /* the sender lacks records that a stale replica may have (R144) */
-    WIRE_REPORT_SPARE =
-        8192u, /* the sender's stale replica has none of those that the head lacks */
+    WIRE_REPORT_SPARE = 8192u,   /* the head of this epoch needs nothing of the sender's replica */
+    WIRE_REPORT_UNSPLIT = 16384u, /* the sender's stale replica has missed a split */
 };
 
 /* What an item of DAMAGE_LISTED is. */

@@ -23,9 +23,9 @@
     F(U8, family, 0)                                                                               \
     F(BYTES, from, 2048)                                                                           \
     F(BYTES, to, 2048)                                                                             \
-    F(BOOL, is_head, 0)  /* the sender is the chain's head */                                      \
-    F(ORIGIN, since, 0)  /* a committed entry: a stale replica applies its log up to it first */   \
-    F(BOOL, is_spare, 0) /* no question: the receiver has nothing that the sender needs (R144) */
+    F(U64, head_epoch, 0) /* in which the sender is the head; 0: it is not */                      \
+    F(ORIGIN, since, 0)   /* a committed entry: a stale replica applies its log up to it first */  \
+    F(BOOL, is_spare, 0)  /* no question: the receiver has nothing that the sender needs (R144) */
 
 /* The answer. The payload packs the records as a resync does. */
 #define WIRE_FIELDS_records_fetched(F)                                                             \

@@ -87,11 +87,11 @@ static bool awaits_replay(struct cn_core *core, struct cn_chain *chain, struct o
     return chain->role == CN_ROLE_NONE && (donor->wants_replay || chain->is_replaying);
 }
 
-static void note_spare(struct cn_core *core, struct cn_chain *chain, bool is_spare)
+static void note_spare(struct cn_core *core, struct cn_chain *chain, uint64_t epoch)
 {
-    if (chain->donor.is_spare == is_spare)
+    if (chain->donor.spare_epoch == epoch)
         return;
-    chain->donor.is_spare = is_spare;
+    chain->donor.spare_epoch = epoch;
     cn_chain_changed(chain);
     core->is_beat_wanted = true;
 }
@@ -119,7 +119,7 @@ void cn_recv_records_fetch(struct cn_core *core, const struct cn_event *event)
     }
     struct cn_chain *chain = cn_chain_get(core, fetch->chain);
     if (chain != NULL && fetch->is_spare)
-        note_spare(core, chain, true);
+        note_spare(core, chain, fetch->head_epoch);
     if (fetch->is_spare || (chain != NULL && awaits_replay(core, chain, fetch->since)))
         return;
     struct buf *records = NULL;
@@ -127,8 +127,8 @@ void cn_recv_records_fetch(struct cn_core *core, const struct cn_event *event)
     enum err err =
         cn_sync_pack_readable(core, fetch->family, fetch->from, fetch->to, &records, &next);
     bool has_own = err == ERR_OK && (buf_slice(records).length > 0 || next.length > 0);
-    if (has_own && fetch->is_head && chain != NULL)
-        note_spare(core, chain, false);
+    if (has_own && fetch->head_epoch != 0 && chain != NULL)
+        note_spare(core, chain, 0);
     if (err == ERR_OK && !has_own) {
         buf_unref(records);
         records = NULL;

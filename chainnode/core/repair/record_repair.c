@@ -155,7 +155,7 @@ static void send_fetch(struct cn_core *core, const struct cn_record_repair *repa
                                     .family = (uint8_t)repair->gaps.items[repair->gap].family,
                                     .from = cn_arena_keep(core, buf_slice(repair->cursor)),
                                     .to = cn_arena_keep(core, asked_end(repair)),
-                                    .is_head = cn_is_head(repair->chain),
+                                    .head_epoch = cn_is_head(repair->chain) ? repair->epoch : 0,
                                     .since = cn_gap_log_start(log_of(repair)),
                                     .is_spare = is_spare};
 }
@@ -381,6 +381,7 @@ static void begin_own(struct cn_core *core, struct cn_chain *chain)
     }
     lost->due_us = next_round_us(core, chain);
     lost->round_map = core->map_version;
+    lost->hopeless_epoch = 0; /* the log is incomplete until this round ends */
     cn_gap_log_release(&lost->log);
     if (chain->content.is_loss_accepted) {
         repair->phase = PHASE_CHOSEN; /* nobody is asked */

@@ -141,7 +141,7 @@ struct cn_loss_work {
 struct cn_stale_donor {
     struct origin replay_to; /* the head has asked for the records as of this entry */
     bool wants_replay;       /* the pending entries up to it have yet to be applied */
-    bool is_spare;           /* the head has found nothing here that it may still need */
+    uint64_t spare_epoch;    /* the head of this epoch has found nothing here that it may need */
 };
 
 struct cn_fetch {

@@ -2,6 +2,7 @@
 
 #include "base/features.h"
 #include "chainnode/core/integrity/bad_chunks.h"
+#include "chainnode/core/replica/lineage.h"
 #include "chainnode/core/split/twin.h"
 #include "chainnode/core/state/losses.h"
 #include "chainnode/core/state/state.h"
@@ -54,8 +55,11 @@ static uint32_t report_flags(const struct cn_core *core, const struct cn_chain *
         flags |= WIRE_REPORT_LOST;
     if (cn_is_serving(chain) && core->features >= FEATURES_LOSSES)
         flags |= loss_flags(chain);
-    if (!cn_is_serving(chain) && chain->donor.is_spare)
+    if (!cn_is_serving(chain) && chain->epoch != 0 && chain->donor.spare_epoch == chain->epoch)
         flags |= WIRE_REPORT_SPARE;
+    if (chain->role == CN_ROLE_NONE && chain->is_on_disk && core->features >= FEATURES_LOSSES &&
+        cn_copy_splits(core, chain) < chain->row.splits)
+        flags |= WIRE_REPORT_UNSPLIT;
     if (chain->role == CN_ROLE_NONE && chain->is_complete && !chain->is_syncing &&
         chain->is_on_disk && !chain->is_halted)
         flags |= WIRE_REPORT_HOLDS;

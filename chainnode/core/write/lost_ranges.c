@@ -267,7 +267,7 @@ static const char *why_not(const struct cn_core *core, const struct cn_chain *ch
         !chain->proof.is_running) {
         *ret_err = ERR_UNSUPPORTED;
         return "it is not known which keys are lost, or transaction records are among them; only "
-               "catena admin chain-restart-from can give those up";
+               "catena admin chain-restart-from CHAIN NODE can give those up";
     }
     if (chain->proof.is_lossy || !cn_losses_are_settled(chain))
         return "the chain is still being repaired; see catena admin damaged";

@@ -7,6 +7,7 @@
 #include "chainnode/core/state/effects.h"
 #include "chainnode/core/state/intents.h"
 #include "chainnode/core/state/keys.h"
+#include "chainnode/core/state/losses.h"
 #include "chainnode/core/state/map.h"
 #include "chainnode/core/write/admission.h"
 #include "chainnode/core/write/claim_lease.h"
@@ -329,6 +330,14 @@ static bool waits_for_intent(struct cn_core *core, const struct cn_chain *chain,
     return txn != NULL || chain->txns.state == CN_TXNS_INCOMPLETE;
 }
 
+/* R144: the claim outlives its lease until the records that its end writes can be written. */
+static bool is_barred(const struct cn_core *core, const struct cn_chain *chain,
+                      const struct cn_claim_lease *lease)
+{
+    return cn_admit_is_barred(core, chain, lease->bucket, lease->key) ||
+           cn_losses_bar_name(chain, cn_in_space(CN_SPACE_LOCKS, lease->bucket), lease->key);
+}
+
 void cn_locks_expire(struct cn_core *core, struct cn_chain *chain)
 {
     struct cn_claim_lease *due[EXPIRED_AT_ONCE];
@@ -337,7 +346,7 @@ void cn_locks_expire(struct cn_core *core, struct cn_chain *chain)
         /* One before it may have left it the lock, and a new lease. */
         if (due[i]->until_us > core->now_us)
             continue;
-        if (due[i]->conn != 0)
+        if (due[i]->conn != 0 || is_barred(core, chain, due[i]))
             cn_claim_lease_renew(core, chain, due[i]);
         else if (cn_may_admit_own(chain) && !waits_for_intent(core, chain, due[i]))
             expire(core, chain, due[i]);

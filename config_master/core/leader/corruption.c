@@ -1,5 +1,6 @@
 #include "config_master/core/leader/corruption.h"
 
+#include "base/features.h"
 #include "base/text.h"
 #include "config_master/core/leader/books.h"
 #include "config_master/core/leader/context.h"
@@ -83,11 +84,29 @@ static bool head_reports(const struct cm_core *core, uint32_t chain, uint32_t fl
     return has_reported(core, chain, core->state->chains[chain].active.members[0], flag);
 }
 
+/* A replica reads the chain's loss record only when it begins to serve. */
+static bool head_may_seek(const struct cm_core *core, uint32_t chain)
+{
+    struct wire_member head = core->state->chains[chain].active.members[0];
+    const struct cm_seen *seen = cm_seen_find(core, chain, head.node);
+    return seen == NULL || !cm_member_equal(seen->member, head) ||
+           (seen->flags & (WIRE_REPORT_SEEKS | WIRE_REPORT_HOLDS)) != 0;
+}
+
 bool cm_corruption_spares(const struct cm_core *core, uint32_t chain, uint32_t node)
 {
-    return head_reports(core, chain, WIRE_REPORT_SEEKS) &&
-           (head_reports(core, chain, WIRE_REPORT_ROTTEN) ||
-            cm_rescue_may_donate(core, node, chain));
+    if (core->state->features < FEATURES_LOSSES)
+        return false;
+    if (cm_corruption_cancels_joiner(core, chain) ||
+        (cm_rescue_may_donate(core, node, chain) && head_may_seek(core, chain)))
+        return true;
+    uint32_t founded = core->state->chains_founded;
+    if (founded == 0 || !cm_rescue_is_unsplit(core, node, chain))
+        return false;
+    for (uint32_t other = chain + founded; other < core->book_count; other += founded)
+        if (head_reports(core, other, WIRE_REPORT_SEEKS))
+            return true;
+    return false;
 }
 
 bool cm_corruption_cancels_joiner(const struct cm_core *core, uint32_t chain)

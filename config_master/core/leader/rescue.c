@@ -13,7 +13,9 @@ struct stale_copy {
     struct origin position;  /* none unless the copy is complete and intact */
     uint64_t given_up_epoch; /* in which the node was permitted to delete it; 0: never */
     bool is_blocked;
-    bool may_donate; /* the head may need records of it (R144) */
+    bool is_on_disk;
+    bool is_unsplit;
+    uint64_t spare_epoch; /* in which the head needs no record of it (R144); 0: none */
 };
 
 static uint64_t key_of(uint32_t node, uint32_t chain)
@@ -28,10 +30,10 @@ static void note_report(struct cm_core *core, const struct wire_heartbeat *beat,
     bool is_intact =
         (report->flags & (WIRE_REPORT_HOLDS | WIRE_REPORT_ROTTEN)) == WIRE_REPORT_HOLDS;
     bool is_blocked = (report->flags & WIRE_REPORT_BLOCKED) != 0;
-    bool may_donate = (report->flags & (WIRE_REPORT_HOLDS | WIRE_REPORT_SYNCING)) != 0 &&
-                      (report->flags & WIRE_REPORT_SPARE) == 0;
+    bool is_on_disk = (report->flags & (WIRE_REPORT_HOLDS | WIRE_REPORT_SYNCING)) != 0;
+    uint64_t spare_epoch = (report->flags & WIRE_REPORT_SPARE) != 0 ? report->epoch : 0;
     struct stale_copy *copy = map_remove(&core->stale_copies, key);
-    bool was_donor = copy != NULL && copy->may_donate;
+    bool is_newly_spare = copy != NULL && copy->spare_epoch < spare_epoch;
     bool was_blocked = copy != NULL && copy->is_blocked;
     /* A report from that epoch may have been sent before the permission arrived. */
     bool is_given_up = copy != NULL && copy->incarnation == beat->incarnation &&
@@ -40,16 +42,18 @@ static void note_report(struct cm_core *core, const struct wire_heartbeat *beat,
     mem_free(copy);
     if (report->chain >= core->state->chain_count)
         return;
-    if (is_blocked != was_blocked || (was_donor && (report->flags & WIRE_REPORT_SPARE) != 0))
+    if (is_blocked != was_blocked || is_newly_spare)
         cm_replan_chain(core, report->chain);
-    if (!is_intact && !is_blocked && !is_given_up && !may_donate)
+    if (!is_intact && !is_blocked && !is_given_up && !is_on_disk)
         return;
     copy = mem_alloc(sizeof *copy);
     *copy = (struct stale_copy){.incarnation = beat->incarnation,
                                 .position = is_intact ? report->applied : (struct origin){0},
                                 .given_up_epoch = given_up_epoch,
                                 .is_blocked = is_blocked,
-                                .may_donate = may_donate};
+                                .is_on_disk = is_on_disk,
+                                .is_unsplit = (report->flags & WIRE_REPORT_UNSPLIT) != 0,
+                                .spare_epoch = spare_epoch};
     (void)map_put(&core->stale_copies, key, copy);
 }
 
@@ -105,12 +109,26 @@ bool cm_rescue_blocks(const struct cm_core *core, uint32_t node, uint32_t chain)
     return copy != NULL && copy->incarnation == live->incarnation && copy->is_blocked;
 }
 
-bool cm_rescue_may_donate(const struct cm_core *core, uint32_t node, uint32_t chain)
+static const struct stale_copy *copy_on(const struct cm_core *core, uint32_t node, uint32_t chain)
 {
     const struct cm_live *live = map_get(&core->lives, node);
     const struct stale_copy *copy = map_get(&core->stale_copies, key_of(node, chain));
     return live != NULL && copy != NULL && copy->incarnation == live->incarnation &&
-           copy->may_donate && copy->given_up_epoch == 0;
+                   copy->is_on_disk && copy->given_up_epoch == 0
+               ? copy
+               : NULL;
+}
+
+bool cm_rescue_may_donate(const struct cm_core *core, uint32_t node, uint32_t chain)
+{
+    const struct stale_copy *copy = copy_on(core, node, chain);
+    return copy != NULL && copy->spare_epoch != core->state->chains[chain].active.epoch;
+}
+
+bool cm_rescue_is_unsplit(const struct cm_core *core, uint32_t node, uint32_t chain)
+{
+    const struct stale_copy *copy = copy_on(core, node, chain);
+    return copy != NULL && copy->is_unsplit;
 }
 
 static bool is_undecided(const struct wire_set_aside *aside)

@@ -21,6 +21,8 @@ struct origin cm_rescue_position(const struct cm_core *core, const struct cm_nod
 bool cm_rescue_blocks(const struct cm_core *core, uint32_t node, uint32_t chain);
 /* The node has a stale copy of the chain that its head has not called spare (R144). */
 bool cm_rescue_may_donate(const struct cm_core *core, uint32_t node, uint32_t chain);
+/* The node's stale copy of the chain also has keys of chains that were split off it. */
+bool cm_rescue_is_unsplit(const struct cm_core *core, uint32_t node, uint32_t chain);
 /* Alarms: a few sentences, however many nodes and chains are concerned. */
 void cm_rescue_print(const struct cm_core *core, struct text *text);
 

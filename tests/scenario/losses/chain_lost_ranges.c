@@ -110,6 +110,18 @@ START_TEST(a_donor_that_fills_part_of_a_range_leaves_only_the_names)
 }
 END_TEST
 
+START_TEST(a_stale_replica_is_spare_only_in_the_epoch_in_which_it_was_asked)
+{
+    expect(world_put(world, 0, key_of(14), "second"), ERR_OK);
+    return_node(2);
+    lose_objects(14, 15);
+    ck_assert_uint_ne(world->nodes[2].flags[0] & WIRE_REPORT_SPARE, 0);
+    world->is_link_cut[1][2] = true;
+    lose_objects(20, 25);
+    ck_assert_uint_eq(world->nodes[2].flags[0] & WIRE_REPORT_SPARE, 0);
+}
+END_TEST
+
 START_TEST(giving_up_changes_nothing_but_the_range)
 {
     lose_objects(10, 20);
@@ -261,6 +273,7 @@ int main(void)
         the_last_block_of_a_chain_costs_only_the_buckets_that_had_records_in_it,
         a_donor_that_returns_after_the_resync_fills_the_range_on_every_replica,
         a_donor_that_fills_part_of_a_range_leaves_only_the_names,
+        a_stale_replica_is_spare_only_in_the_epoch_in_which_it_was_asked,
         giving_up_changes_nothing_but_the_range,
         records_that_were_given_up_do_not_return_with_a_later_repair,
         two_losses_are_filled_independently,

@@ -154,8 +154,14 @@ enum { OPEN_LOSS = WIRE_REPORT_CORRUPT | WIRE_REPORT_LOST | WIRE_REPORT_SEEKS };
  */
 static uint32_t return_to_a_loss(void)
 {
+    const struct wire_master_info master = {
+        .master = 1, .reachable = true, .features = FEATURES_KNOWN};
     world_init(&world);
+    world_step(&world, &(struct cm_event){
+                           .kind = CM_EVENT_MASTERS, .masters = &master, .masters_count = 1});
     world_start(&world, 3, 1);
+    world_run(&world, 2500000);
+    ck_assert_uint_ge(cm_core_state(world.core)->features, FEATURES_LOSSES);
     uint32_t tail = world_row(&world, 0)->members[2].node;
     world_node(&world, world_row(&world, 0)->members[0].node)->losses[0] = OPEN_LOSS;
     world.is_copying[0] = true;
@@ -166,11 +172,17 @@ static uint32_t return_to_a_loss(void)
     return tail;
 }
 
+static void call_spare(uint32_t node)
+{
+    world_node(&world, node)->losses[0] = WIRE_REPORT_SPARE;
+    world_node(&world, node)->epochs[0] = world_row(&world, 0)->epoch;
+}
+
 START_TEST(a_stale_replica_joins_a_chain_with_lost_records_only_when_the_head_does_not_need_it)
 {
     uint32_t stale = return_to_a_loss();
     ck_assert(world_row(&world, 0)->members_count == 2 && world_row(&world, 0)->joiner.node == 0);
-    world_node(&world, stale)->losses[0] = WIRE_REPORT_SPARE;
+    call_spare(stale);
     world_run(&world, 1000000);
     ck_assert_uint_eq(world_row(&world, 0)->joiner.node, stale);
     world_release(&world);
@@ -179,8 +191,9 @@ END_TEST
 
 START_TEST(a_joiner_makes_way_for_the_declaration_of_a_loss)
 {
-    world_node(&world, return_to_a_loss())->losses[0] = WIRE_REPORT_SPARE;
+    call_spare(return_to_a_loss());
     world_run(&world, 1000000);
+    ck_assert_uint_ne(world_row(&world, 0)->joiner.node, 0);
     for (uint32_t i = 0; i < 2; i++)
         world_node(&world, world_row(&world, 0)->members[i].node)->is_rotten[0] = true;
     world_run(&world, 1000000);
@@ -189,9 +202,28 @@ START_TEST(a_joiner_makes_way_for_the_declaration_of_a_loss)
 }
 END_TEST
 
+START_TEST(a_stale_replica_waits_until_a_restarted_head_has_said_what_it_lacks)
+{
+    uint32_t stale = return_to_a_loss();
+    uint32_t head = world_row(&world, 0)->members[0].node;
+    world_kill(&world, world_row(&world, 0)->members[1].node);
+    world_run(&world, 5000000);
+    world_kill(&world, head);
+    world_obituary(&world, head);
+    world_restart(&world, head);
+    for (unsigned i = 0; i < 500; i++) {
+        world_run(&world, 10000);
+        ck_assert_uint_ne(world_row(&world, 0)->joiner.node, stale);
+    }
+    ck_assert(world_node(&world, head)->in_chain[0]);
+    world_release(&world);
+}
+END_TEST
+
 SUITE_MAIN("cm_rescue",
            a_stale_replica_joins_a_chain_with_lost_records_only_when_the_head_does_not_need_it,
            a_joiner_makes_way_for_the_declaration_of_a_loss,
+           a_stale_replica_waits_until_a_restarted_head_has_said_what_it_lacks,
            a_node_that_cannot_set_its_copy_aside_makes_way_for_another_joiner,
            later_rows_a_snapshot_and_a_new_leader_keep_the_position_of_the_restart,
            a_restart_waits_until_the_node_has_reported_its_position,
