@@ -8,7 +8,8 @@
  *
  * The metaindex, the index and the top of a partitioned filter list the handles of other blocks.
  * Their contents are entries, then the offset u32 of each, then the count u32. An entry is a zero,
- * the key's length, in the metaindex the handle's length, the key, and the handle. */
+ * the key's length, the handle's length, the key, and the handle. Outside of the metaindex the
+ * handle's length is left out if a property says so: RocksDB does that, a recovery does not. */
 #include "base/store/check/kv_check_table.h"
 
 #include <limits.h>
@@ -28,18 +29,23 @@ enum { CHECKSUM_CRC32C = 1, CHECKSUM_XXH3 = 4 };
 #define XXH3_LAST_BYTE_FACTOR UINT32_C(0x6b9084d9)
 
 static const char filter_name[] = "partitionedfilter.";
+static const char properties_name[] = "rocksdb.properties";
+/* What its key does not share with the one before, and its value. */
+static const char short_entries_property[] = "value.is.delta.encoded\x01";
 
 struct block {
     uint64_t offset;
     uint64_t length; /* of its contents */
     bool is_filter_list;
+    bool is_properties;
 };
 
 struct kv_check_table {
     char path[PATH_MAX];
     uint64_t bytes;
     uint8_t checksum_type;
-    struct block *blocks; /* NULL before the first step, then in the order of the file */
+    bool has_short_entries; /* without the handle's length */
+    struct block *blocks;   /* NULL before the first step, then in the order of the file */
     size_t count;
     size_t capacity;
     size_t next; /* the blocks before this one are verified */
@@ -94,9 +100,8 @@ static enum err read_blocks(const struct kv_check_table *table, const struct blo
 /* ---- finding them ---- */
 
 /* Cuts a handle off *rest and adds its block. False: it names no part of the file. */
-static bool take_handle(struct kv_check_table *table, struct slice *rest, bool is_filter_list)
+static bool take_handle(struct kv_check_table *table, struct slice *rest, struct block block)
 {
-    struct block block = {.is_filter_list = is_filter_list};
     if (!kv_format_varint(rest, &block.offset) || !kv_format_varint(rest, &block.length) ||
         block.offset > table->bytes || block.length > table->bytes ||
         end_of(&block) > table->bytes - FOOTER_BYTES)
@@ -109,18 +114,25 @@ static bool take_handle(struct kv_check_table *table, struct slice *rest, bool i
     return true;
 }
 
+static bool begins_with(struct slice key, const char *name)
+{
+    return key.length >= strlen(name) && memcmp(key.data, name, strlen(name)) == 0;
+}
+
 static bool take_entry(struct kv_check_table *table, struct slice *rest, bool is_metaindex)
 {
     uint64_t shared = 0;
     uint64_t key_length = 0;
     uint64_t handle_length = 0;
     if (!kv_format_varint(rest, &shared) || shared != 0 || !kv_format_varint(rest, &key_length) ||
-        (is_metaindex && !kv_format_varint(rest, &handle_length)) || key_length > rest->length)
+        (!table->has_short_entries && !kv_format_varint(rest, &handle_length)) ||
+        key_length > rest->length)
         return false;
-    bool is_filter_list = is_metaindex && key_length >= strlen(filter_name) &&
-                          memcmp(rest->data, filter_name, strlen(filter_name)) == 0;
+    struct slice name = slice_of(rest->data, is_metaindex ? key_length : 0);
     *rest = slice_of(rest->data + key_length, rest->length - key_length);
-    return take_handle(table, rest, is_filter_list);
+    return take_handle(table, rest,
+                       (struct block){.is_filter_list = begins_with(name, filter_name),
+                                      .is_properties = begins_with(name, properties_name)});
 }
 
 /* Adds the blocks that this one lists. */
@@ -155,13 +167,24 @@ static enum err read_footer(struct kv_check_table *table)
         kv_format_fixed(footer + AT_MAGIC, 8) != TABLE_MAGIC)
         return ERR_CORRUPT;
     for (unsigned i = 0; i < 2; i++)
-        if (!take_handle(table, &rest, false))
+        if (!take_handle(table, &rest, (struct block){0}))
             return ERR_CORRUPT;
     for (size_t i = 0; i < rest.length; i++)
         if (rest.data[i] != 0)
             return ERR_CORRUPT;
     table->checksum_type = footer[0];
     return ERR_OK;
+}
+
+static enum err read_properties(struct kv_check_table *table, const struct block *block)
+{
+    struct buf *bytes = NULL;
+    enum err err = read_blocks(table, block, 1, &bytes);
+    table->has_short_entries =
+        err == ERR_OK && memmem(bytes->data, block->length, short_entries_property,
+                                strlen(short_entries_property)) != NULL;
+    buf_unref(bytes);
+    return err;
 }
 
 static int compare_blocks(const void *a, const void *b)
@@ -177,6 +200,9 @@ static enum err find_blocks(struct kv_check_table *table)
     if (err == ERR_OK)
         err = expand(table, 0, true);
     size_t first_indexed = table->count;
+    for (size_t i = 0; i < first_indexed && err == ERR_OK; i++)
+        if (table->blocks[i].is_properties)
+            err = read_properties(table, &table->blocks[i]);
     if (err == ERR_OK)
         err = expand(table, 1, false);
     size_t count = table->count;

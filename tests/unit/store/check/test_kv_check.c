@@ -12,6 +12,8 @@
 
 #include "base/contract.h"
 #include "base/store/check/kv_check_table.h"
+#include "base/store/recover/kv_sst.h"
+#include "base/system/file.h"
 #include "base/text.h"
 #include "tests/unit/base/suite.h"
 #include "tests/unit/store/values_store.h"
@@ -257,6 +259,29 @@ START_TEST(every_byte_of_a_table_is_verified)
 }
 END_TEST
 
+START_TEST(a_table_that_a_recovery_has_written_is_verified)
+{
+    char path[PATH_MAX];
+    struct buf *original = NULL;
+    struct kv_sst sst;
+    struct text copy;
+    fill(false);
+    off_t size = find_file("*.sst", path);
+    ck_assert_int_eq(file_read(path, (size_t)size, &original), ERR_OK);
+    text_init(&copy);
+    kv_sst_parse(buf_slice(original), NULL, &sst);
+    kv_sst_write(&sst, false, &copy);
+    ck_assert_int_eq(file_write(path, kv_output_slice(&copy)), ERR_OK);
+    ck_assert_int_eq(verify_table(path, (off_t)copy.length), ERR_OK);
+    flip(path, 20000);
+    ck_assert_int_eq(verify_table(path, (off_t)copy.length), ERR_CORRUPT);
+    text_release(&copy);
+    kv_sst_release(&sst);
+    buf_unref(original);
+    finish();
+}
+END_TEST
+
 START_TEST(a_table_that_is_intact_only_in_the_page_cache_is_rewritten_from_there)
 {
     char path[PATH_MAX];
@@ -349,7 +374,8 @@ START_TEST(writes_flushes_and_compactions_do_not_look_like_damage)
 }
 END_TEST
 
-SUITE_MAIN("kv_check", a_damaged_file_is_rewritten_and_the_next_start_loses_nothing,
+SUITE_MAIN("kv_check", a_table_that_a_recovery_has_written_is_verified,
+           a_damaged_file_is_rewritten_and_the_next_start_loses_nothing,
            logs_that_have_lost_whole_records_lose_nothing, every_byte_of_a_table_is_verified,
            a_table_that_is_intact_only_in_the_page_cache_is_rewritten_from_there,
            a_file_that_cannot_be_verified_is_not_intact_until_it_can,
