@@ -469,7 +469,8 @@ void scrub_restarted(struct scrub *scrub, bool has_new_tables, uint64_t wall_ms)
 {
     for (uint32_t i = 0; i < scrub->damage_count; i++) {
         struct scrub_damage *damage = &scrub->damages[i];
-        damage->is_table = damage->is_table && !has_new_tables;
+        if (has_new_tables && damage->chain != WIRE_DAMAGE_NO_CHAIN)
+            damage->is_table = false;
         damage->is_out = true;
     }
     struct scrub_unverified *unverified = &scrub->unverified;
@@ -493,6 +494,18 @@ void scrub_file_rewritten(struct scrub *scrub, const char *text, uint64_t wall_m
     text_format(damage->text, sizeof damage->text, "%s", text);
 }
 
+/* A chain's damage tells what became of the records in an unreadable file: they may be lost. */
+static bool is_told_by_chain(const struct scrub *scrub, const struct scrub_damage *file)
+{
+    for (uint32_t i = 0; i < scrub->damage_count && file->is_table; i++) {
+        const struct scrub_damage *damage = &scrub->damages[i];
+        if (damage->chain != WIRE_DAMAGE_NO_CHAIN &&
+            (damage->repaired_ms == 0 || damage->repaired_ms >= file->found_ms))
+            return true;
+    }
+    return false;
+}
+
 void scrub_files_judged(struct scrub *scrub, const struct scrub_files *files, uint64_t wall_ms)
 {
     if (files->unverified != NULL)
@@ -506,9 +519,13 @@ void scrub_files_judged(struct scrub *scrub, const struct scrub_files *files, ui
         if (had_unreadable && files->unreadable_families == 0 &&
             scrub_is_open_in_chain(&scrub->damages[i]))
             scrub_ask(scrub, scrub->damages[i].chain);
-    if (files->damaged != NULL || files->unverified == NULL)
-        scrub_judged(scrub, WIRE_DAMAGE_NO_CHAIN, files->damaged, false, wall_ms);
+    bool is_intact = files->damaged == NULL && files->unverified == NULL;
     struct scrub_damage *damage = open_damage(scrub, WIRE_DAMAGE_NO_CHAIN);
+    if (is_intact && damage != NULL && is_told_by_chain(scrub, damage))
+        forget(scrub, (uint32_t)(damage - scrub->damages));
+    else if (is_intact || files->damaged != NULL)
+        scrub_judged(scrub, WIRE_DAMAGE_NO_CHAIN, files->damaged, false, wall_ms);
+    damage = open_damage(scrub, WIRE_DAMAGE_NO_CHAIN);
     if (damage == NULL)
         return;
     damage->seen_ms = wall_ms;

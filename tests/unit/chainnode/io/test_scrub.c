@@ -168,6 +168,7 @@ START_TEST(a_damaged_file_is_told_once_and_until_it_is_gone)
     ck_assert_uint_eq(scrub_unexplained_families(&scrub), 0);
     scrub_files_judged(&scrub, &(struct scrub_files){0}, 9);
     ck_assert(!scrub_has_bad_files(&scrub));
+    ck_assert_uint_eq(tell().damages_count, 1); /* not "repaired": the records may be lost */
     ck_assert(scrub.asked_count == 1 && scrub.asked[0] == 4);
 }
 END_TEST
