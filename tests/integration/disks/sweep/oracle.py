@@ -79,7 +79,7 @@ class Oracle:
             except Failure as failure:
                 errors[item] = failure.detail
 
-        list(self.cluster.s3.pool.map(read_one, sorted(items)))
+        list(self.cluster.s3.pool.map(read_one, sorted(items, key=lambda item: (item[0] == SNAPSHOT, item))))
         self.cluster.say(f"read {len(items)} items, {len(errors)} errors {list(errors.values())[:3]}")
         return errors
 
@@ -184,10 +184,12 @@ class Oracle:
         require(check == 0 or not self.is_redundant, "it does not heal", headline(status))
         errors = self.read(self.unread)
         self.unread, self.lost = set(errors), set(errors)
-        beyond = [error for item, error in errors.items() if not is_among(item, self.at_risk)]
+        beyond = [item for item in errors if not is_among(item, self.at_risk)]
+        if beyond:
+            what = "snapshot" if all(item[0] == SNAPSHOT for item in beyond) else "object"
+            raise Failure(f"an undamaged {what} cannot be read", f"{errors[beyond[0]]} {headline(status)}")
         require(not errors or check != 0 or self.commands and {item[0] for item in errors} == {SNAPSHOT},
                 "status --check passes while reads fail", next(iter(errors.values()), ""))
-        require(not beyond, "undamaged objects cannot be read", f"{len(beyond)}, {beyond[:1]} {headline(status)}")
         for bucket in (PLAIN, VERSIONED) if self.has_lossy_snapshot() else (PLAIN, VERSIONED, SNAPSHOT):
             self.list(bucket)
         if errors:
