@@ -1,7 +1,9 @@
 /* catena-node: a storage node. See chainnode/io/README.md. */
 #include <errno.h>
 #include <fcntl.h>
+#include <signal.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -13,6 +15,31 @@
 
 /* As many chunks as clients usually have under way at a node. */
 enum { CHUNKS_KEPT = 16 };
+enum { NO_SPACE_RETRY_SECONDS = 3 };
+
+/* In the environment of a process that has restarted itself. */
+#define BEGUN_AGAIN "CATENA_BEGUN_AGAIN"
+
+/* Somebody sees a first start fail. Nobody watches a node that has restarted itself, so it tries
+ * until there is space (D165). Returns the status to go on with. */
+static int wait_for_space(void)
+{
+    if (getenv(BEGUN_AGAIN) == NULL)
+        return 1;
+    log_warning("waiting_for_space", "retry_seconds=%d", NO_SPACE_RETRY_SECONDS);
+    const struct timespec pause = {.tv_sec = NO_SPACE_RETRY_SECONDS};
+    sigset_t stopping;
+    sigset_t former;
+    (void)sigemptyset(&stopping);
+    (void)sigaddset(&stopping, SIGTERM);
+    (void)sigaddset(&stopping, SIGINT);
+    sigset_t blocked = stopping;
+    (void)sigaddset(&blocked, SIGHUP); /* the next start reads its options anyway */
+    (void)sigprocmask(SIG_BLOCK, &blocked, &former);
+    int number = sigtimedwait(&blocked, NULL, &pause);
+    (void)sigprocmask(SIG_SETMASK, &former, NULL);
+    return number > 0 && sigismember(&stopping, number) == 1 ? 0 : SUPERVISOR_AGAIN;
+}
 
 /* The same program with the same arguments: threads of this one are gone, and so is what it had
  * open. Who waits for --ready-fd has had its line. */
@@ -21,6 +48,7 @@ static int begin_again(char **argv, uint32_t ready_fd)
     int nowhere = ready_fd == 0 ? -1 : open("/dev/null", O_WRONLY | O_CLOEXEC);
     if (nowhere >= 0 && nowhere != (int)ready_fd)
         (void)dup2(nowhere, (int)ready_fd);
+    (void)setenv(BEGUN_AGAIN, "1", 1);
     (void)execv("/proc/self/exe", argv);
     log_error("not_begun_again", "error=\"%s\"", strerror(errno));
     return 1;
@@ -44,6 +72,8 @@ int main(int argc, char **argv)
     if (outcome == ARGS_RUN) {
         status = settings.foreground_single ? node_run(&settings, -1, 0)
                                             : supervisor_run(&settings, node_run);
+        if (status == SUPERVISOR_NO_SPACE)
+            status = wait_for_space();
         if (status == SUPERVISOR_AGAIN)
             status = begin_again(argv, settings.own.ready_fd);
     } else {

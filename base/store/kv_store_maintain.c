@@ -32,10 +32,27 @@ bool kv_store_is_upgraded(const struct kv_store *store)
     return store->values != NULL && kv_values_is_upgraded(store->values);
 }
 
+static enum err flush(struct kv_store *store, char *ret_text, size_t text_size)
+{
+    uint64_t appended = 0;
+    enum err err = store->values == NULL
+                       ? ERR_OK
+                       : kv_values_move(store->values, true, &appended, ret_text, text_size);
+    return err == ERR_OK ? kv_journal_flush(store->journal, ret_text, text_size) : err;
+}
+
 static enum err collect(struct kv_store *store, uint64_t bytes_max, bool *ret_more, char *ret_text,
                         size_t text_size)
 {
     enum err err = kv_journal_idle(store->journal, ret_more, ret_text, text_size);
+    /* The writes that would bring the next checkpoint wait for the space that it frees (D166). */
+    if (err == ERR_OK && kv_journal_is_active(store->journal) &&
+        kv_headroom_wants_flush(store->headroom)) {
+        err = flush(store, ret_text, text_size);
+        if (err == ERR_NO_SPACE || err == ERR_BUSY)
+            err = ERR_OK;
+        kv_headroom_check(store->headroom);
+    }
     if (err != ERR_OK || store->values == NULL)
         return err;
     bool has_more = false;
@@ -62,13 +79,8 @@ enum err kv_store_collect(struct kv_store *store, uint64_t bytes_max, bool *ret_
 
 enum err kv_store_flush(struct kv_store *store, char *ret_text, size_t text_size)
 {
-    uint64_t appended = 0;
     (void)pthread_mutex_lock(&store->writing);
-    enum err err = store->values == NULL
-                       ? ERR_OK
-                       : kv_values_move(store->values, true, &appended, ret_text, text_size);
-    if (err == ERR_OK)
-        err = kv_journal_flush(store->journal, ret_text, text_size);
+    enum err err = flush(store, ret_text, text_size);
     (void)pthread_mutex_unlock(&store->writing);
     return err;
 }

@@ -763,9 +763,9 @@ static int run_once(const struct node_settings *settings, int report_fd, uint32_
     enum err err = start(worker);
     if (err != ERR_OK) {
         (void)fprintf(stderr, "catena-node: %s%s\n", worker->text,
-                      err == ERR_NO_SPACE ? "; free disk space or raise the quota, and start again"
-                                          : "");
-        status = atomic_load(&node->stop_asked) ? 0 : 1;
+                      err == ERR_NO_SPACE ? "; free disk space or raise the quota" : "");
+        status =
+            atomic_load(&node->stop_asked) ? 0 : (err == ERR_NO_SPACE ? SUPERVISOR_NO_SPACE : 1);
     } else {
         log_info("started", "id=%u incarnation=%llu pid=%u supervisor=%u address=%s dir=%s",
                  settings->own.id, (unsigned long long)node->identity->incarnation,

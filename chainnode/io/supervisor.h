@@ -15,6 +15,8 @@
 /* Exit status of a worker that has to begin again: main.c does that, after its obituary. Nobody
  * else sees it. */
 enum { SUPERVISOR_AGAIN = 75 };
+/* Of one that could not start for lack of space. main.c tries again, or makes it 1. */
+enum { SUPERVISOR_NO_SPACE = 76 };
 
 /* The worker's whole life; report_fd is where it writes one struct worker_report (-1: nowhere). */
 typedef int supervisor_worker(const struct node_settings *settings, int report_fd,

@@ -49,6 +49,8 @@ enum {
     AMPLE_HEADROOMS = 16,            /* with this much space, only kv_headroom_tend lists them */
     TIGHT_HEADROOMS = 3,             /* with less, writes yield to work that frees space */
 
+    FLUSH_SHARE = 16, /* of the headroom; smaller memtables are not flushed to shrink it */
+
     ADMIT_BYTES = 1 << 20, /* the writing thread checks once in so many */
     LEVEL0_TABLES_MAX = 20,
     POLL_US = 2000,
@@ -70,6 +72,7 @@ struct kv_headroom {
 
     pthread_mutex_t mutex; /* of what follows */
     uint64_t ballast_bytes;
+    uint64_t flush_bytes;
     uint64_t needed_bytes;                      /* the headroom */
     uint64_t compaction_bytes[KV_FAMILIES_MAX]; /* with the flush before it */
     struct kv_compactions compactions[KV_FAMILIES_MAX];
@@ -228,7 +231,9 @@ static void note_usable(struct kv_headroom *headroom, uint64_t usable)
 /* All of the headroom and not only `bytes`, for other work may run at the same time. */
 static void release_for_work(struct kv_headroom *headroom, uint64_t bytes)
 {
-    uint64_t available = free_bytes(headroom);
+    /* Under a limit, free space is an estimate: the shared space covers its error too. */
+    uint64_t available =
+        less(free_bytes(headroom), kv_space_shared_bytes(kv_rocksdb_directory(headroom->db)));
     uint64_t for_others = smaller(less(headroom->needed_bytes, headroom->margin_bytes + available),
                                   less(headroom->ballast_bytes, withheld_bytes(headroom)));
     uint64_t missing = larger(less(bytes, available), for_others);
@@ -253,7 +258,7 @@ static void fit_ballast(struct kv_headroom *headroom)
     } else if (now_us >= headroom->shrink_at_us) {
         resize_ballast(headroom, wanted);
     } else if (held < wanted) {
-        uint64_t left_free = larger(shared, is_working ? needed : STEP_BYTES);
+        uint64_t left_free = shared + (is_working ? needed : STEP_BYTES);
         uint64_t growth = smaller(larger(wanted - held, STEP_BYTES),
                                   is_working ? BUSY_GROWTH_BYTES_MAX : GROWTH_BYTES_MAX);
         resize_ballast(headroom, held + smaller(growth, less(free_bytes(headroom), left_free)));
@@ -304,6 +309,7 @@ static void measure(struct kv_headroom *headroom)
     uint64_t other_bytes = headroom->other_work_bytes == NULL
                                ? 0
                                : headroom->other_work_bytes(headroom->other_work_context);
+    headroom->flush_bytes = flush_bytes;
     headroom->needed_bytes =
         2 * headroom->margin_bytes + flush_bytes + compaction_bytes + other_bytes;
     publish(headroom);
@@ -371,7 +377,7 @@ void kv_headroom_tend(struct kv_headroom *headroom)
     kv_space_changed(false);
     lock(headroom);
     if (!kv_rocksdb_is_busy(headroom->db))
-        kv_space_recheck(kv_rocksdb_directory(headroom->db));
+        kv_space_recheck(kv_rocksdb_directory(headroom->db), false);
     check(headroom, true);
     fit_ballast(headroom);
     unlock(headroom);
@@ -396,8 +402,11 @@ bool kv_headroom_claim_flush(struct kv_headroom *headroom, uint64_t added_bytes)
     lock(headroom);
     uint64_t ahead_bytes = memory + added_bytes + BALLAST_HEADROOMS * headroom->needed_bytes;
     unlock(headroom);
-    /* RocksDB must not be the one that finds a quota. */
-    (void)kv_space_has(kv_rocksdb_directory(headroom->db), ahead_bytes);
+    /* RocksDB must not be the one that finds a quota. Close to a known one the estimate is not good
+     * enough, for btrfs also charges for overwritten parts of the journal. */
+    const char *directory = kv_rocksdb_directory(headroom->db);
+    if (!kv_space_has(directory, ahead_bytes) && !kv_rocksdb_is_busy(headroom->db))
+        kv_space_recheck(directory, true);
     return kv_headroom_claim(headroom, memory + added_bytes + overhead);
 }
 
@@ -415,6 +424,18 @@ uint64_t kv_headroom_usable_bytes(struct kv_headroom *headroom)
     uint64_t bytes = usable_bytes(headroom);
     unlock(headroom);
     return bytes;
+}
+
+bool kv_headroom_wants_flush(struct kv_headroom *headroom)
+{
+    if (kv_headroom_spare_bytes(headroom) > 0)
+        return false;
+    lock(headroom);
+    bool is_wanted =
+        (int64_t)free_bytes(headroom) + kv_headroom_spare_bytes(headroom) <= 0 &&
+        headroom->flush_bytes >= larger(STEP_BYTES, headroom->needed_bytes / FLUSH_SHARE);
+    unlock(headroom);
+    return is_wanted;
 }
 
 bool kv_headroom_is_draining(struct kv_headroom *headroom)

@@ -62,6 +62,8 @@ uint64_t kv_headroom_compaction_bytes(struct kv_headroom *headroom, unsigned fam
  * context is the headroom. */
 bool kv_headroom_release(void *context, uint64_t bytes);
 
+/* The spare space is used up, and a flush would shrink the headroom and the journal. */
+bool kv_headroom_wants_flush(struct kv_headroom *headroom);
 /* Space is falling, and work would have to use the last headroom. */
 bool kv_headroom_is_draining(struct kv_headroom *headroom);
 /* As kv_store_reserve_bytes and kv_store_spare_bytes; they never wait. */

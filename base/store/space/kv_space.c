@@ -279,7 +279,10 @@ bool kv_space_has(const char *directory, uint64_t bytes)
     if (disk == NULL || disk->is_memory)
         return true;
     (void)pthread_mutex_lock(&disk->probing);
-    bool is_less = is_refused(disk, allocate, smaller(bytes, shown_free_bytes(disk) / AHEAD_SHARE));
+    /* RocksDB may be writing, and a probe that just fits would leave it nothing. */
+    uint64_t bytes_max = disk->has_limit ? left_bytes(disk) / AHEAD_SHARE : bytes;
+    bool is_less = is_refused(
+        disk, allocate, smaller(smaller(bytes, bytes_max), shown_free_bytes(disk) / AHEAD_SHARE));
     if (is_less)
         measure(disk);
     (void)pthread_mutex_unlock(&disk->probing);
@@ -311,15 +314,15 @@ static bool is_limit_wrong(const struct disk *disk)
     return is_refused(disk, allocate, smaller(left, more) / 2) || !is_refused(disk, allocate, more);
 }
 
-void kv_space_recheck(const char *directory)
+void kv_space_recheck(const char *directory, bool is_urgent)
 {
     struct disk *disk = limited_disk_of(directory);
     if (disk == NULL)
         return;
     (void)pthread_mutex_lock(&disk->probing);
-    if (clock_monotonic_us() >= disk->recheck_us) {
+    if (is_urgent || clock_monotonic_us() >= disk->recheck_us) {
         disk->recheck_us = clock_monotonic_us() + KV_SPACE_RECHECK_US;
-        if (is_limit_wrong(disk))
+        if (is_urgent || is_limit_wrong(disk))
             measure(disk);
     }
     (void)pthread_mutex_unlock(&disk->probing);

@@ -42,8 +42,8 @@ void kv_space_refused(const char *directory);
 /* Files have grown or shrunk. Under a limit they are counted again: now if `is_urgent`, else only
  * so often that it takes a small share of the time. */
 void kv_space_changed(bool is_urgent);
-/* Checks the limit, if there is one and that is due. On ext4 and XFS a refused probe takes all of
- * the quota for a moment, so not while RocksDB writes. */
-void kv_space_recheck(const char *directory);
+/* Checks the limit, if there is one and that is due; `is_urgent` measures it again now. On ext4 and
+ * XFS a refused probe takes all of the quota for a moment, so not while RocksDB writes. */
+void kv_space_recheck(const char *directory, bool is_urgent);
 
 #endif

@@ -77,7 +77,7 @@ void kv_values_disk_tend(struct kv_values_disk *disk, uint64_t collection_bytes)
     uint64_t wanted = 2 * (collection_bytes + MARGIN_BYTES);
     disk->wanted_bytes = wanted;
     (void)pthread_mutex_lock(&disk->mutex);
-    kv_space_recheck(disk->directory);
+    kv_space_recheck(disk->directory, false);
     if (clock_monotonic_us() >= disk->claimed_until_us) {
         uint64_t growth = smaller(less(free_bytes(disk), MARGIN_BYTES), GROWTH_BYTES_MAX);
         disk->ballast_bytes =

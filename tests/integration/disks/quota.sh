@@ -14,6 +14,8 @@ fi
 . "$(dirname "$0")/../lib/daemons.sh"
 
 kind=$2 size=$3 quota_mib=64
+# Copies need half a headroom to spare, which a WAL of 17 MiB does not always leave of 64.
+[ "$kind" != snapshot ] || quota_mib=160
 count=$((size > 4000 ? 3000000 / size : 750)) # of a batch
 disk=$work/disk/limited
 mkdir "$work/disk" "$work/batch"
@@ -81,13 +83,15 @@ check_batches full
 
 if [ "$kind" = snapshot ]; then
     "$catena" snapshot create full kept >/dev/null || die "snapshot create"
+    kept=$batches
     fill 0
+    batches=$kept
     remove_all
     stayed_up
     check_batches full@kept
     "$catena" snapshot rm full kept >/dev/null || die "snapshot rm"
     until_true 60 "that a put works after the snapshot is deleted" put_batch
-    say "ok: objects of a snapshot are deleted on a full disk"
+    [ "$failures" -eq 0 ] && say "ok: objects of a snapshot are deleted on a full disk"
     exit
 fi
 
