@@ -69,8 +69,9 @@
 #define BOUND_NAME_BYTES 255u         /* zones, labels */
 #define BOUND_DAMAGES 4u /* the newest that a node tells of in status: all nodes' fit a frame */
 #define BOUND_DAMAGE_BYTES 160u
-#define BOUND_DAMAGED_ITEMS 256u            /* in one page of the list of damaged objects */
-#define BOUND_DAMAGED_RANGES 128u           /* ranges of corrupt records that one replica lists */
+#define BOUND_DAMAGED_ITEMS 256u  /* in one page of the list of damaged objects */
+#define BOUND_LOGGED_NAMES 4096u  /* keys of lost ranges that a node takes from its value log */
+#define BOUND_DAMAGED_RANGES 128u /* ranges of corrupt records that one replica lists */
 #define BOUND_BAD_CHUNKS_PER_CHAIN 4096u    /* corrupt chunks that a node keeps track of */
 #define BOUND_BAD_CHUNKS_PER_NODE 65536u    /* the same, in all its chains */
 #define BOUND_REPAIR_RECORD_BYTES 67108864u /* of the records that one repair may restore */

@@ -144,6 +144,8 @@
 /* A chain records its lost ranges, and is replicated in spite of them (R144). A resync sends a
  * placeholder for a lost value (R145). The key log marks the records that an entry puts (R143). */
 #define FEATURES_LOSSES 10u
+/* A node stores the keys of lost ranges that it has found in its value log (D164). */
+#define FEATURES_LOGGED_NAMES 10u
 
 /* What this build can do. */
 #define FEATURES_KNOWN 10u

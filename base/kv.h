@@ -41,6 +41,17 @@ struct kv_rest {
  * beginning of the value: at least the part before the payload of its put. */
 typedef size_t kv_head_bytes_fn(struct slice key, struct slice start, size_t length);
 
+/* A walk over the keys of all values in a store's value log, in no order, and whether a record
+ * still points to them or not. Set the first two fields, and free `segments` with mem_free. */
+struct kv_log_walk {
+    void (*visit)(void *context, unsigned family, struct slice key);
+    void *context;
+    bool has_begun;
+    uint64_t *segments; /* those that are left; the current one is last */
+    size_t count;
+    uint64_t offset;
+};
+
 struct kv_ops {
     /* ERR_OK and one reference in *ret_value (NULL there = absent); ERR_CORRUPT; ERR_NOT_READY
      * from a store that must not wait; any other error is a failure. */
@@ -72,6 +83,9 @@ struct kv_ops {
                                          struct slice to);
     /* What the last iterator_next has left out; nothing if the iterator reads whole values. */
     struct kv_rest (*iterator_rest)(struct kv_iterator *iterator);
+    /* Visits the next few keys, and waits for the disk. False: the walk is at its end. It leaves
+     * out what it cannot read. NULL: the store has no value log. */
+    bool (*walk_log)(void *context, struct kv_log_walk *walk);
 };
 
 struct kv {

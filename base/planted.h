@@ -273,6 +273,7 @@
     X(R90_ENDED_RECORD_SHOWN, "R90", "chain", "a snapshot shows a record that ended before its cut") \
     X(R90_READ_BEFORE_STORED, "R90", "chain", "a snapshot is read before its entries are stored") \
     X(R90_RESTART_IGNORED, "R90", "chain", "a snapshot is read from an incomplete replica") \
+    X(R140_KEPT_LOSS_IGNORED, "R140", "chain", "a snapshot shows a lost kept record as absent") \
     X(R91_UNKNOWN_IS_DELETED, "R91", "chain", "a snapshot that restored masters lack is deleted") \
     X(R92_OWNER_DROPPED_EARLY, "R92", "chain", "chunks go although an older kept record shares them") \
     X(R92_SHARED_CHUNKS_RELEASED, "R92", "chain", "a kept record releases chunks that it does not own") \

@@ -80,7 +80,8 @@
     F(ARRAY, heard, peer_heard, BOUND_PEERS_HEARD) /* since its last heartbeats (R117) */          \
     F(BOOL, is_loaded, 0) /* one of its connections was behind in the last second (R118) */        \
     F(ARRAY, single, single_report, 1) /* if there were any */                                     \
-    F(BOOL, wants_time, 0) /* a request waits for the committed time to advance (R128) */
+    F(BOOL, wants_time, 0) /* a request waits for the committed time to advance (R128) */          \
+    F(ARRAY, snapshot_losses, snapshot_loss, WIRE_SNAPSHOT_LOSSES_MAX) /* all that it knows */
 
 #define WIRE_FIELDS_beat_reply(F)                                                                  \
     F(U64, beat, 0)                                                                                \

@@ -379,8 +379,9 @@ static inline bool origin_is_none(struct origin a)
     F(ID128, after_id, 0)  /* uploads: start after this id of start_after */                       \
     F(U32, chain_count, 0) /* of the sender's map; 0: it knows of no splits (R50) */               \
     F(BOOL, want_usage, 0)                                                                         \
-    F(BOOL, versions, 0) /* all versions by (key, id), newest first; after_id: start after it */   \
-    F(U64, snapshot, 0)  /* not 0: as the snapshot with this id shows it (R90) */
+    F(BOOL, versions, 0)   /* all versions by (key, id), newest first; after_id: start after it */ \
+    F(U64, snapshot, 0)    /* not 0: as the snapshot with this id shows it (R90) */                \
+    F(BOOL, is_partial, 0) /* of a snapshot's objects: leaves out what is lost (R140) */
 
 #define WIRE_FIELDS_listed(F)                                                                      \
     F(U64, request, 0)                                                                             \
@@ -391,7 +392,8 @@ static inline bool origin_is_none(struct origin a)
     F(U64, objects, 0)                                                                             \
     F(U64, bytes, 0)                                                                               \
     F(U64, kept_records, 0) /* has_usage: what only snapshots still show (R89) */                  \
-    F(U64, kept_bytes, 0)
+    F(U64, kept_bytes, 0)                                                                          \
+    F(ARRAY, lost, lost_range, WIRE_LOST_RANGES_MAX) /* is_partial: for this and later pages */
 
 /* client -> tail: the parts of a multipart upload, by number. */
 #define WIRE_FIELDS_parts_list(F)                                                                  \
@@ -561,6 +563,8 @@ static inline bool origin_is_none(struct origin a)
     X(change)                                                                                      \
     X(damaged)                                                                                     \
     X(map_snapshot)                                                                                \
+    X(snapshot_loss)                                                                               \
+    X(lost_range)                                                                                  \
     X(snapshot_gap)                                                                                \
     X(schedule)                                                                                    \
     X(cut_report)                                                                                  \

@@ -41,7 +41,12 @@
 
 /* client -> node: lists the corruption that the node knows of in the chains that it serves, from a
  * position on. The first request has zeros there. */
-#define WIRE_FIELDS_damage_list(F) F(U64, request, 0) F(U32, chain, 0) F(ID128, upload, 0)
+#define WIRE_FIELDS_damage_list(F)                                                                 \
+    F(U64, request, 0)                                                                             \
+    F(U32, chain, 0)                                                                               \
+    F(ID128, upload, 0)                                                                            \
+    F(BOOL, wants_names, 0) /* also lists the keys that lost ranges are known to have had */       \
+    F(U32, name, 0)         /* so many of the chain's were listed already */
 
 /* One value that is corrupt, or one range of records that cannot be read. */
 #define WIRE_FIELDS_damaged(F)                                                                     \
@@ -58,7 +63,10 @@
     F(BOOL, is_kept, 0)       /* only snapshots still show this value (R89) */                     \
     F(BOOL, is_coded, 0)      /* the pieces are stripes with too few fragments */                  \
     F(U64, snapshot_first, 0) /* the bucket's snapshots with ids in this range need the pieces; */ \
-    F(U64, snapshot_last, 0)  /* both are 0 if none does, or if that is not known */
+    F(U64, snapshot_last, 0)  /* both are 0 if none does, or if that is not known */               \
+    F(BOOL, is_named, 0)      /* a key of a lost range; it has no version */                       \
+    F(BOOL, may_be_deleted, 0) /* is_named: it may have been deleted before the loss */            \
+    F(U64, bucket_id, 0)       /* of the bucket that has those snapshots */
 
 #define WIRE_FIELDS_damage_listed(F)                                                               \
     F(U64, request, 0)                                                                             \
@@ -66,6 +74,9 @@
     F(BOOL, truncated, 0) /* the next request begins at `chain` and `upload` */                    \
     F(U32, chain, 0)                                                                               \
     F(ID128, upload, 0)                                                                            \
-    F(BOOL, incomplete, 0) /* a chain has more corrupt chunks than the node keeps track of */
+    F(BOOL, incomplete, 0)     /* a chain has more corrupt chunks than the node keeps track of */  \
+    F(U32, name, 0)            /* truncated: for the next request */                               \
+    F(BOOL, is_searching, 0)   /* the node still searches its value log for names */               \
+    F(BOOL, has_more_names, 0) /* it has found more there than it keeps */
 
 #endif

@@ -12,6 +12,8 @@ enum wire_snapshot_state {
 enum {
     WIRE_SNAPSHOT_GAPS_MAX = 16,
     WIRE_SNAPSHOTS_OFFERED_MAX = 16, /* in one heartbeat */
+    WIRE_SNAPSHOT_LOSSES_MAX = 256,  /* in one heartbeat */
+    WIRE_LOST_RANGES_MAX = 16,       /* in one page of a partial listing */
 };
 
 /* A snapshot in the cluster map of a node. Nodes act on the first three fields, and store all. */
@@ -22,7 +24,15 @@ enum {
     F(BYTES, name, BOUND_SNAPSHOT_NAME_BYTES)                                                      \
     F(U64, created_ms, 0)                                                                          \
     F(U64, locked_until_ms, 0)                                                                     \
-    F(BOOL, is_scheduled, 0)
+    F(BOOL, is_scheduled, 0)                                                                       \
+    F(BOOL, is_damaged, 0) /* only in answers to clients: it has lost something (R141) */
+
+/* The bucket's snapshots with ids from `first` to `last` have lost something (R141). Bucket 0
+ * stands for every bucket. */
+#define WIRE_FIELDS_snapshot_loss(F) F(U64, bucket, 0) F(U64, first, 0) F(U64, last, 0)
+
+/* A snapshot may have had further keys in [from, to). An empty bound means no bound (R140). */
+#define WIRE_FIELDS_lost_range(F) F(BYTES, from, BOUND_KEY_BYTES) F(BYTES, to, BOUND_KEY_BYTES)
 
 /* Ids above `after` and below `before` may have been issued by masters that were lost. A map that
  * lacks such a snapshot does not say that it was deleted (R91). */

@@ -279,6 +279,12 @@ static struct kv_iterator *cached_iterate_heads(void *context, unsigned family, 
     return kv_iterate_heads(&kv, family, from, to);
 }
 
+static bool cached_walk_log(void *context, struct kv_log_walk *walk)
+{
+    const struct kv kv = kv_store_interface(((struct kv_cached *)context)->store);
+    return kv.ops->walk_log(kv.context, walk);
+}
+
 void kv_cached_init(struct kv_cached *cached, struct kv_store *store)
 {
     PRE(store->values != NULL);
@@ -296,6 +302,7 @@ void kv_cached_init(struct kv_cached *cached, struct kv_store *store)
                 .iterator_pass_damaged = ops->iterator_pass_damaged,
                 .iterator_corrupt_block = ops->iterator_corrupt_block,
                 .iterator_rest = ops->iterator_rest,
+                .walk_log = cached_walk_log,
                 .iterator_free = ops->iterator_free},
         .store = store,
     };

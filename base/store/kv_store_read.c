@@ -254,6 +254,12 @@ static void store_ops_iterator_free(struct kv_iterator *iterator)
     mem_free(iterator);
 }
 
+static bool store_ops_walk_log(void *context, struct kv_log_walk *walk)
+{
+    struct kv_store *store = context;
+    return store->values != NULL && value_log_walk_keys(kv_values_log(store->values), walk);
+}
+
 static const struct kv_ops store_ops = {
     .get = store_ops_get,
     .iterate = store_ops_iterate,
@@ -267,6 +273,7 @@ static const struct kv_ops store_ops = {
     .get_head = store_ops_get_head,
     .iterate_heads = store_ops_iterate_heads,
     .iterator_rest = store_ops_rest,
+    .walk_log = store_ops_walk_log,
 };
 
 struct kv kv_store_interface(struct kv_store *store)

@@ -19,6 +19,7 @@
 #include "chainnode/core/read/stub_answer.h"
 #include "chainnode/core/repair/chunk_repair.h"
 #include "chainnode/core/repair/damage_list.h"
+#include "chainnode/core/repair/logged_names.h"
 #include "chainnode/core/repair/record_fetch.h"
 #include "chainnode/core/repair/record_repair.h"
 #include "chainnode/core/replica/group_map.h"
@@ -39,6 +40,7 @@
 #include "chainnode/core/resync/sync_target.h"
 #include "chainnode/core/row.h"
 #include "chainnode/core/snapshot/held_writes.h"
+#include "chainnode/core/snapshot/survey.h"
 #include "chainnode/core/state/effects.h"
 #include "chainnode/core/state/entry.h"
 #include "chainnode/core/state/link.h"
@@ -176,6 +178,8 @@ void cn_core_free(struct cn_core *core)
     cn_txns_free(core);
     cn_held_writes_free(core);
     cn_catalog_free(core);
+    cn_survey_free(core);
+    cn_logged_names_free(core);
     cn_groups_free(core);
     cn_usages_release(core);
     cn_set_aside_release(core);

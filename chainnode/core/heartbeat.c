@@ -17,6 +17,7 @@
 #include "chainnode/core/resync/old_copy.h"
 #include "chainnode/core/resync/sync_pace.h"
 #include "chainnode/core/snapshot/cut.h"
+#include "chainnode/core/snapshot/survey.h"
 #include "chainnode/core/state/effects.h"
 #include "chainnode/core/state/state.h"
 
@@ -169,6 +170,7 @@ static void send_heartbeat(struct cn_core *core)
     cn_quotas_tell(core, &beat);
     cn_cuts_report(core, &beat);
     cn_catalog_report(core, &beat);
+    cn_survey_report(core, &beat);
     cn_single_writes_report(core, &beat);
     cn_coding_report_finish(core, &beat);
     cn_send_master(core, WIRE_HEARTBEAT)->u.heartbeat = beat;

@@ -7,12 +7,14 @@
 #include "chainnode/core/holder/holder.h"
 #include "chainnode/core/objects/recount.h"
 #include "chainnode/core/repair/chunk_repair.h"
+#include "chainnode/core/repair/logged_names.h"
 #include "chainnode/core/repair/record_repair.h"
 #include "chainnode/core/rescue.h"
 #include "chainnode/core/resync/old_copy.h"
 #include "chainnode/core/resync/sync_pace.h"
 #include "chainnode/core/snapshot/collect.h"
 #include "chainnode/core/snapshot/cut.h"
+#include "chainnode/core/snapshot/survey.h"
 #include "chainnode/core/split/foreign.h"
 #include "chainnode/core/split/twin.h"
 #include "chainnode/core/state/effects.h"
@@ -68,6 +70,8 @@ static const struct job jobs[] = {
      .progress = cn_twin_progress},
     {.due_us = cn_foreign_due_us, .tick = cn_foreign_tick},
     {.due_us = cn_collect_due_us, .tick = cn_collect_tick, .step = cn_cuts_step},
+    {.due_us = cn_survey_due_us, .tick = cn_survey_tick},
+    {.due_us = cn_logged_names_due_us, .tick = cn_logged_names_tick},
     {.due_us = cn_coding_due_us, .step = cn_coding_step, .report = cn_coder_report},
     {.due_us = cn_txns_due_us, .progress = cn_txns_progress},
     {.due_us = cn_purge_due_us,
@@ -78,7 +82,7 @@ static const struct job jobs[] = {
 
 /* These loops run several times for each update. Unrolled, they compile to direct calls. */
 #define FOR_EACH_JOB(job)                                                                          \
-    _Pragma("GCC unroll 16") for (const struct job *job = jobs; job != jobs + ARRAY_COUNT(jobs);   \
+    _Pragma("GCC unroll 24") for (const struct job *job = jobs; job != jobs + ARRAY_COUNT(jobs);   \
                                   job++)
 
 static bool is_due_to_write(const struct job *job)

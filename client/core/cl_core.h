@@ -146,6 +146,7 @@ struct cl_submit {
     uint32_t limit;
     bool want_meta;
     bool want_usage;
+    bool is_partial;   /* LIST of a snapshot: leaves out what is lost (R140) */
     bool is_one_chain; /* LIST: only the chain that holds the prefix as a key */
     bool uploads;
     bool versions;
@@ -242,6 +243,8 @@ struct cl_result {
     struct origin id;   /* of the version that was made, changed or read (wire/version_id.h) */
     const struct wire_list_item *items;
     uint32_t items_count;
+    const struct wire_lost_range *lost; /* LIST with is_partial; in no order */
+    uint32_t lost_count;
     const struct wire_part_item *parts; /* PARTS_LIST; meta and mtime_ms are the upload's */
     uint32_t parts_count;
     bool truncated;

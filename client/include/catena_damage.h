@@ -42,12 +42,24 @@ struct catena_damaged_snapshots {
     size_t count;
 };
 
+/* A key that a range of lost records is known to have had. Others may be lost too. */
+struct catena_lost_key {
+    uint32_t chain;
+    char *bucket; /* "BUCKET@*" if only snapshots showed the object */
+    char *key;    /* key_length bytes, then a NUL */
+    size_t key_length;
+    bool may_be_deleted; /* it existed once, but may have been deleted before the loss */
+};
+
 struct catena_damaged_list {
     struct catena_damaged *items; /* sorted by bucket and key */
     size_t count;
     bool is_complete;
     char incomplete_text[256]; /* why the list may lack something; empty if it is complete */
     struct catena_damaged_snapshots *snapshots; /* [count] one for each item */
+    struct catena_lost_key *lost_keys;          /* sorted by bucket and key */
+    size_t lost_key_count;
+    bool is_searching; /* a node is still looking for lost keys: ask again */
 };
 
 /* Asks every running node which corruption it knows of in the chains that it serves, and which

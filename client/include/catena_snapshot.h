@@ -35,6 +35,7 @@ struct catena_snapshot {
     uint64_t locked_until_ms; /* since 1970, by catena_cluster.time_ms; 0: it was never locked */
     bool is_locked;           /* that date has not passed */
     bool is_scheduled;        /* a schedule created it, and will delete it */
+    bool is_damaged;          /* it has lost objects or data; see catena_snapshot_list_intact */
 };
 
 /* Takes a snapshot at an instant between call and return. The bucket's writes wait meanwhile.
@@ -66,6 +67,27 @@ CATENA_API enum catena_status catena_snapshot_lock(struct catena_client *client,
  * or pinned name costs no request. */
 CATENA_API enum catena_status catena_snapshot_pin(struct catena_client *client, const char *bucket,
                                                   char ret_pinned[CATENA_SNAPSHOT_PINNED_SIZE]);
+
+enum { CATENA_KEY_RANGE_BYTES = 1024 }; /* the longest key */
+
+/* The keys from `from` on and below `to`, in byte order. A bound of length 0 is no bound. */
+struct catena_key_range {
+    char from[CATENA_KEY_RANGE_BYTES];
+    size_t from_length;
+    char to[CATENA_KEY_RANGE_BYTES];
+    size_t to_length;
+};
+/* One page of a snapshot's objects, as by catena_list_with_meta, which fails with CATENA_CORRUPT
+ * where records are lost. This call leaves those objects out: A KEY THAT IT DOES NOT LIST MAY HAVE
+ * BEEN IN THE SNAPSHOT, unless catena_stat says CATENA_NO_KEY. What it lists is right, but the data
+ * may be lost too. `bucket` is catena_snapshot.pinned.
+ * *ret_lost: the ranges in which this page or a later one may lack keys, in order, freed with
+ * free(). ret_lost and ret_lost_count may both be NULL. */
+CATENA_API enum catena_status
+catena_snapshot_list_intact(struct catena_client *client, const char *bucket, const void *prefix,
+                            size_t prefix_length, const void *start_after,
+                            size_t start_after_length, uint32_t limit, struct catena_list *ret_list,
+                            struct catena_key_range **ret_lost, size_t *ret_lost_count);
 
 /* The replaced and deleted objects that the bucket keeps only for its snapshots, all together.
  * catena_bucket_usage does not include them. Their bytes count towards quotas. */

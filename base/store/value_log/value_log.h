@@ -38,6 +38,7 @@
 #include "base/slice.h"
 
 struct disk_meter;
+struct kv_log_walk;
 struct value_log;
 
 struct value_pointer {
@@ -239,6 +240,8 @@ enum err value_log_read_part(struct value_log *log, const struct value_pointer *
 /* As value_log_read, but only brings the value into the page cache, and ignores errors. */
 void value_log_prefetch(struct value_log *log, const struct value_pointer *pointer,
                         size_t key_length);
+/* As kv_ops.walk_log. The caller need not be inside. */
+bool value_log_walk_keys(const struct value_log *log, struct kv_log_walk *walk);
 /* The load on the log's disk. Valid until the log is closed. */
 struct disk_meter *value_log_meter(struct value_log *log);
 

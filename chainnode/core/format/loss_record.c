@@ -112,6 +112,7 @@ static void put_loss(struct writer *writer, const struct cn_loss *loss)
     const struct cn_gap_log *log = &loss->log;
     put_sum(writer, &loss->missing);
     put_number(writer, loss->is_tainted, 1);
+    put_origin(writer, loss->declared);
     put_origin(writer, loss->given_up);
     put_number(writer, loss->restart_epoch, 8);
     put_gaps(writer, &loss->ranges);
@@ -326,6 +327,7 @@ static void take_loss(struct reader *reader, struct cn_loss *loss)
 {
     loss->missing = take_sum(reader);
     loss->is_tainted = take_number(reader, 1) != 0;
+    loss->declared = take_origin(reader);
     loss->given_up = take_origin(reader);
     loss->restart_epoch = take_number(reader, 8);
     take_gaps(reader, &loss->ranges);

@@ -3,8 +3,9 @@
  * The record is an inline object in a hidden space, so it is summed, resynced and split like any
  * other. Its keys leave out the number of the chain. It is:
  *
- *     u8 format; for each loss: the missing sum, u8 tainted, when it was given up, the epoch of
- * that restart, and four lists, each after a u32 count: ranges, names, epochs and changes
+ *     u8 format; for each loss: the missing sum, u8 tainted, when it was declared and given up,
+ *     the epoch of that restart, and four lists, each after a u32 count: ranges, names, epochs and
+ *     changes
  *
  * The payload is a sum by which the replica checksum is lowered, a u32 length and the new record,
  * and then records: u8 family, the key after a u16 length, the value after a u32 length. An empty

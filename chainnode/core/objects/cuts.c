@@ -2,6 +2,7 @@
 
 #include "chainnode/core/integrity/proof.h"
 #include "chainnode/core/objects/object.h"
+#include "chainnode/core/objects/snapshot_losses.h"
 #include "chainnode/core/replica/snapshot_catalog.h"
 #include "chainnode/core/state/keys.h"
 #include "chainnode/core/state/state.h"
@@ -10,16 +11,34 @@
 
 enum { CACHED_MAX = 1024 }; /* buckets for each chain */
 
-/* Every chain has the cut of a snapshot that is ready, unless an operator has restarted the chain
+static bool is_list_in_loss(const struct cn_chain *chain, uint64_t bucket, struct origin since)
+{
+    struct cn_snapshot_losses losses = cn_snapshot_losses_of(chain);
+    bool is_in_loss = cn_snapshot_losses_meet_cuts(&losses, since, bucket);
+    cn_snapshot_losses_release(&losses);
+    return is_in_loss;
+}
+
+bool cn_cuts_are_lost(const struct cn_chain *chain, uint64_t bucket)
+{
+    return is_list_in_loss(chain, bucket, CN_CUT_TO_COME);
+}
+
+bool cn_cuts_may_lack(const struct cn_chain *chain, uint64_t bucket)
+{
+    return chain->row.restarts_count > 0 || is_list_in_loss(chain, bucket, (struct origin){0});
+}
+
+/* Every chain has the cut of a snapshot that is ready, unless an operator has given it up
  * or restored masters have missed the deletion. Only a head with a current map knows of every
  * deletion that has reached the chain. */
 static bool should_have_list(const struct cn_core *core, const struct cn_chain *chain,
                              uint64_t bucket)
 {
     return cn_bucket_has_snapshots(core, bucket) &&
-           (chain->proof.is_lossy ||
+           (cn_cuts_are_lost(chain, bucket) ||
             (cn_is_head(chain) && core->map_version >= chain->row.version &&
-             chain->row.restarts_count == 0 && core->snapshots.gaps_count == 0 &&
+             !cn_cuts_may_lack(chain, bucket) && core->snapshots.gaps_count == 0 &&
              wire_generation_start(core->map_version) == 0));
 }
 
@@ -86,7 +105,7 @@ struct origin cn_cut_in_force(struct cn_core *core, struct cn_chain *chain, uint
     enum err err = cn_cut_newest(core, chain, bucket, &cut);
     if (err == ERR_OK || !cn_bucket_has_snapshots(core, bucket) || PLANTED(R89_LOST_CUTS_IGNORED))
         return cut.position;
-    if (!chain->proof.is_rotten)
+    if (!chain->proof.is_rotten && !cn_cuts_are_lost(chain, bucket))
         cn_proof_want(core, chain);
     return (struct origin){chain->epoch, chain->applied.lsn + 1};
 }

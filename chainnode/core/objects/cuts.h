@@ -11,6 +11,11 @@
 enum err cn_cuts_read(struct cn_core *core, const struct cn_chain *chain, uint64_t bucket,
                       struct cn_cut_list *ret_list);
 
+/* Whether an error of cn_cuts_read is no news, because the list is in an open loss (R140). */
+bool cn_cuts_are_lost(const struct cn_chain *chain, uint64_t bucket);
+/* Whether a loss or a restart of the chain may have taken the cut of a snapshot that exists. */
+bool cn_cuts_may_lack(const struct cn_chain *chain, uint64_t bucket);
+
 /* The rest is for heads. */
 
 /* The last cut of that list, from a cache. */

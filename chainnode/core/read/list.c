@@ -122,6 +122,12 @@ static void answer_list(struct cn_core *core, const struct cn_list *list)
         if (items[i].source_id.length > 0)
             items[i].source_id = cn_arena_keep(core, items[i].source_id);
     }
+    struct wire_lost_range *lost =
+        arena_copy(core, list->task->lost, listed.lost_count * sizeof *lost);
+    for (uint32_t i = 0; i < listed.lost_count; i++)
+        lost[i] = (struct wire_lost_range){cn_arena_keep(core, lost[i].from),
+                                           cn_arena_keep(core, lost[i].to)};
+    listed.lost = lost;
     listed.request = list->message.u.list.request;
     listed.items = items;
     listed.chains = arena_copy(core, list->chains, list->chains_count * sizeof *list->chains);
@@ -235,7 +241,8 @@ void cn_lists_retry(struct cn_core *core)
 
 static enum err check_list(const struct wire_list *list)
 {
-    if (list->chains_count == 0 || (list->uploads && list->snapshot != 0))
+    if (list->chains_count == 0 || (list->uploads && list->snapshot != 0) ||
+        (list->is_partial && (list->snapshot == 0 || list->versions)))
         return ERR_INVALID;
     bool is_long =
         list->prefix.length > BOUND_KEY_BYTES || list->start_after.length > BOUND_KEY_BYTES;

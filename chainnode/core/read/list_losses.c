@@ -40,12 +40,12 @@ static bool meets(const struct cn_chain *chain, const struct wire_list *list, un
 bool cn_list_meets_loss(const struct cn_chain *chain, const struct wire_message *message)
 {
     const struct wire_list *list = &message->u.list;
+    if (message->type == WIRE_LIST && list->snapshot != 0)
+        return false; /* that depends on its cut, which only the scan reads (snapshot_page.h) */
     if (!chain->proof.is_lossy && chain->losses.count == 0)
         return cn_losses_are_unbounded(chain);
     if (message->type == WIRE_PARTS_LIST)
         return cn_losses_meet_name(chain, message->u.parts_list.bucket, message->u.parts_list.key);
-    if (list->snapshot != 0)
-        return chain->proof.is_lossy || cn_losses_are_open(chain);
     if (list->uploads)
         return meets(chain, list, CN_FAMILY_MULTI, list->bucket);
     return meets(chain, list, CN_FAMILY_OBJECTS, list->bucket) ||

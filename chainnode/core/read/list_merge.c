@@ -52,8 +52,7 @@ struct cn_merge {
     uint32_t work; /* of the current step */
 };
 
-/* The least bytes above everything that starts with `prefix`; 0 = there are none. */
-static size_t after_prefix(struct slice prefix, uint8_t *out)
+size_t cn_after_prefix(struct slice prefix, uint8_t *out)
 {
     size_t length = prefix.length;
     if (length > 0)
@@ -316,18 +315,20 @@ static void open_rows(struct cn_merge *merge, struct source *source, const uint8
         source->upload = mem_alloc(sizeof *source->upload);
 }
 
-void cn_merge_add(struct cn_merge *merge, struct cn_list_chain *chain, struct origin cut)
+void cn_merge_add(struct cn_merge *merge, struct cn_list_chain *chain)
 {
     const struct wire_list *list = merge->list;
     uint8_t end[BOUND_KEY_BYTES];
-    size_t end_length = after_prefix(list->prefix, end);
+    size_t end_length = cn_after_prefix(list->prefix, end);
     struct source *source = mem_calloc(1, sizeof *source);
     source->chain = chain;
     /* A walk over all objects of a bucket can be compared with their number. */
     source->is_all = !list->uploads && list->snapshot == 0 && list->prefix.length == 0 &&
                      list->start_after.length == 0 && chain->counts_id != 0;
-    if (merge->view != NULL)
-        merge->view->cut = cut;
+    if (merge->view != NULL) {
+        merge->view->cut = chain->cut;
+        merge->view->losses = &chain->losses;
+    }
     read_counts(merge, source, source->before);
     open_rows(merge, source, end, end_length);
     if (merge->rereads_counts)
@@ -338,8 +339,7 @@ void cn_merge_add(struct cn_merge *merge, struct cn_list_chain *chain, struct or
         free_source(merge, source);
 }
 
-/* The length of the group that a name is folded into, or 0. */
-static size_t group_length(const struct wire_list *list, struct slice name)
+size_t cn_group_length(const struct wire_list *list, struct slice name)
 {
     if (list->delimiter.length == 0)
         return 0;
@@ -400,7 +400,7 @@ static bool take_top(struct cn_merge *merge)
         skip_top(merge);
         return true;
     }
-    size_t group = group_length(merge->list, top->name);
+    size_t group = cn_group_length(merge->list, top->name);
     struct slice shown = group > 0 ? slice_of(top->name.data, group) : top->name;
     if (is_wanted(merge, shown, group > 0)) {
         struct wire_list_item item = {.key = shown};
@@ -418,7 +418,7 @@ static bool take_top(struct cn_merge *merge)
         task->items[(*count)++] = item;
     }
     if (group > 0)
-        merge->skip_length = after_prefix(shown, merge->skip);
+        merge->skip_length = cn_after_prefix(shown, merge->skip);
     if (group > 0 && merge->skip_length > 0)
         skip_top(merge);
     else
@@ -463,6 +463,8 @@ struct cn_merge *cn_merge_new(struct cn_list_task *task, const struct kv *kv, st
     merge->credit = CREDIT_LOST;
     merge->heap = mem_calloc(task->chains_count, sizeof(struct source *));
     size_t used = REPLY_BYTES + (size_t)task->chains_count * CHAIN_AT_BYTES;
+    if (merge->list->is_partial)
+        used += (size_t)WIRE_LOST_RANGES_MAX * (ITEM_BYTES + 2 * BOUND_KEY_BYTES);
     merge->bytes_left = used < BOUND_FRAME_HEADER_BYTES ? BOUND_FRAME_HEADER_BYTES - used : 0;
     if (merge->list->snapshot != 0) {
         merge->view = mem_alloc(sizeof *merge->view);

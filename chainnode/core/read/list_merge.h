@@ -17,11 +17,17 @@ struct cn_merge *cn_merge_new(struct cn_list_task *task, const struct kv *kv, st
                               bool rereads_counts);
 /* NULL is allowed. */
 void cn_merge_free(struct cn_merge *merge);
-/* Opens a chain's iterators, before the first step. `cut` is the snapshot's, if one is listed. */
-void cn_merge_add(struct cn_merge *merge, struct cn_list_chain *chain, struct origin cut);
+/* Opens a chain's iterators, before the first step. */
+void cn_merge_add(struct cn_merge *merge, struct cn_list_chain *chain);
 /* Takes or passes the least name, and returns what that has cost, in records. 0: it has ended. */
 uint32_t cn_merge_step(struct cn_merge *merge);
 /* Not empty: the view of a snapshot ended early, and another merge can go on from this name. */
 struct slice cn_merge_stopped_at(const struct cn_merge *merge);
+
+/* Writes the least bytes above everything that starts with `prefix`, and returns their length. 0:
+ * there are none. */
+size_t cn_after_prefix(struct slice prefix, uint8_t *out);
+/* The length of the group that a name is folded into, or 0. */
+size_t cn_group_length(const struct wire_list *list, struct slice name);
 
 #endif

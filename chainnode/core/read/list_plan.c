@@ -1,6 +1,7 @@
 #include "chainnode/core/read/list_plan.h"
 
 #include "chainnode/core/format/rows_version.h"
+#include "chainnode/core/objects/cuts.h"
 #include "chainnode/core/read/snapshot_read.h"
 #include "chainnode/core/replica/rotten.h"
 #include "chainnode/core/replica/snapshot_catalog.h"
@@ -57,21 +58,16 @@ static enum cn_list_action choose_action(struct cn_core *core, struct cn_chain *
     return action;
 }
 
-static uint64_t last_broken_epoch(const struct cn_chain *chain)
-{
-    struct origin at = {0};
-    for (uint64_t next; (next = cn_snapshot_broken_epoch(chain, at)) != 0;)
-        at.epoch = next;
-    return at.epoch;
-}
-
 static void plan_chain(struct cn_core *core, struct cn_chain *chain, struct cn_list_task *task,
                        struct cn_list_chain *plan)
 {
     const struct wire_list *list = &task->message.u.list;
     plan->splits = PLANTED(R50_OTHER_KEYS_TAKEN) ? 0 : chain->row.splits;
     plan->is_stored = chain->apply_emitted == chain->settled.lsn;
-    plan->broken_epoch = last_broken_epoch(chain);
+    if (list->snapshot != 0) {
+        plan->losses = cn_snapshot_losses_of(chain);
+        plan->may_lack_cut = cn_cuts_may_lack(chain, list->bucket);
+    }
     plan->counts[CN_LIST_OBJECTS].range = list->bucket;
     plan->counts[CN_LIST_VERSIONS].range = list->bucket | CN_SHADOW_BIT;
     plan->counts[CN_LIST_KEPT].range = cn_kept_bucket(list->bucket);
@@ -152,12 +148,10 @@ static enum err explain_missing_cut(struct cn_core *core, const struct cn_list_t
 {
     const struct wire_list *list = &task->message.u.list;
     struct cn_chain *chain = chain_of(core, task->without_cut);
-    struct cn_snapshot_place place = {0};
+    struct origin cut;
     enum err err = chain == NULL ? ERR_NOT_READY
                                  : cn_snapshot_find(core, chain, list->bucket, list->snapshot,
-                                                    list->map_version, &place);
-    if (place.broken_epoch != 0)
-        return ERR_CORRUPT;
+                                                    list->map_version, &cut);
     return err == ERR_OK ? ERR_NOT_READY : err; /* it was stored after the plan was made */
 }
 

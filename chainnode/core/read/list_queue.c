@@ -87,7 +87,7 @@ static bool are_lists_equal(const struct wire_list *a, const struct wire_list *b
 {
     if (a->bucket != b->bucket || a->snapshot != b->snapshot || a->limit != b->limit ||
         a->want_meta != b->want_meta || a->want_usage != b->want_usage ||
-        a->uploads != b->uploads || a->versions != b->versions ||
+        a->is_partial != b->is_partial || a->uploads != b->uploads || a->versions != b->versions ||
         a->map_version != b->map_version || a->chains_count != b->chains_count ||
         !id128_equal(a->after_id, b->after_id) || !slice_equal(a->prefix, b->prefix) ||
         !slice_equal(a->start_after, b->start_after) || !slice_equal(a->delimiter, b->delimiter))

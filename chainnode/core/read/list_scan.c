@@ -5,6 +5,7 @@
 #include "chainnode/core/objects/object.h"
 #include "chainnode/core/read/list_merge.h"
 #include "chainnode/core/read/list_parts.h"
+#include "chainnode/core/read/snapshot_page.h"
 #include "chainnode/core/types/spaces.h"
 
 enum {
@@ -93,14 +94,16 @@ static struct origin stored_cut(const struct kv *kv, uint32_t chain, const struc
     return cut;
 }
 
-/* False: the chain cannot show all of the snapshot (R90). */
-static bool find_cut(struct cn_list_task *task, const struct cn_list_chain *chain,
-                     struct origin *ret_cut)
+/* False: the chain cannot show the snapshot (R90). */
+static bool find_cut(struct cn_list_task *task, struct cn_list_chain *chain)
 {
-    struct origin cut = stored_cut(&task->progress->kv, chain->id, &task->message.u.list);
-    bool is_stored = origin_compare(cut, chain->settled) <= 0 || PLANTED(R90_READ_BEFORE_STORED);
-    *ret_cut = cut;
-    if (!origin_is_none(cut) && is_stored && chain->broken_epoch <= cut.epoch)
+    const struct wire_list *list = &task->message.u.list;
+    chain->cut = stored_cut(&task->progress->kv, chain->id, list);
+    if (origin_is_none(chain->cut) && chain->may_lack_cut && list->is_partial)
+        return false;
+    bool is_stored =
+        origin_compare(chain->cut, chain->settled) <= 0 || PLANTED(R90_READ_BEFORE_STORED);
+    if (!origin_is_none(chain->cut) && is_stored)
         return true;
     task->without_cut = chain;
     task->err = ERR_NOT_READY;
@@ -113,14 +116,13 @@ static void open_chain(struct cn_list_task *task, struct cn_list_chain *chain)
 {
     bool is_snapshot = task->message.u.list.snapshot != 0;
     bool is_skipped = may_skip(task, chain);
-    struct origin cut = {0};
-    if (is_snapshot && !find_cut(task, chain, &cut))
+    if (is_snapshot && !find_cut(task, chain))
         return;
     if (is_skipped || chain->damage != ERR_OK)
         return;
-    cn_merge_add(task->progress->merge, chain, cut);
+    cn_merge_add(task->progress->merge, chain);
     if (is_snapshot)
-        (void)find_cut(task, chain, &cut);
+        (void)find_cut(task, chain);
 }
 
 /* ---- after the merge ---- */
@@ -130,6 +132,10 @@ static void open_chain(struct cn_list_task *task, struct cn_list_chain *chain)
 static enum err check_count(struct cn_list_progress *progress, const struct cn_list_chain *chain,
                             enum cn_list_range range)
 {
+    struct cn_key from = cn_key_object(chain->id, chain->counts[range].range, slice_of(NULL, 0));
+    struct cn_key to = cn_key_object(chain->id, chain->counts[range].range + 1, slice_of(NULL, 0));
+    if (cn_snapshot_losses_meet(&chain->losses, CN_CUT_TO_COME, from, to))
+        return ERR_OK;
     struct cn_count_row counted;
     enum err err = count_of(&progress->kv, chain, range, &counted);
     if (err != ERR_OK || counted.rows == 0 ||
@@ -219,7 +225,8 @@ static void end_merge(struct cn_list_task *task)
     } else if (task->err == ERR_OK && list->snapshot != 0) {
         bool is_all =
             !task->listed.truncated && list->prefix.length == 0 && list->start_after.length == 0;
-        enter(progress, is_all ? PHASE_CHECK : PHASE_DONE);
+        cn_snapshot_page_check(task);
+        enter(progress, is_all && task->err == ERR_OK ? PHASE_CHECK : PHASE_DONE);
     } else {
         task->listed.has_usage = task->err == ERR_OK && task->wants_usage;
         enter(progress, task->listed.has_usage ? PHASE_USAGE : PHASE_DONE);

@@ -45,6 +45,8 @@ void cn_list_task_free(struct cn_list_task *task)
         task->strings = next;
     }
     wire_message_release(&task->message);
+    for (uint32_t i = 0; i < task->chains_count; i++)
+        cn_snapshot_losses_release(&task->chains[i].losses);
     mem_free(task->chains);
     mem_free(task->items);
     mem_free(task->part_items);

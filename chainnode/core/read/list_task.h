@@ -8,7 +8,7 @@
 #define CATENA_CHAINNODE_CORE_READ_LIST_TASK_H
 
 #include "chainnode/core/integrity/counts.h"
-#include "chainnode/core/types/cn_internal.h"
+#include "chainnode/core/objects/snapshot_losses.h"
 
 /* The key ranges of a bucket that have a count (R46). */
 enum cn_list_range { CN_LIST_OBJECTS, CN_LIST_VERSIONS, CN_LIST_KEPT, CN_LIST_RANGES };
@@ -33,13 +33,15 @@ struct cn_list_chain {
     uint32_t splits;
     uint64_t counts_id; /* 0: the chain has no counts, or no records to count */
     struct origin settled;
-    bool is_stored;        /* no batch was in flight, so known counts are those of the store */
-    uint64_t broken_epoch; /* cuts of earlier epochs are incomplete (R90) */
+    bool is_stored; /* no batch was in flight, so known counts are those of the store */
+    struct cn_snapshot_losses losses; /* owned; if a snapshot is listed */
+    bool may_lack_cut;                /* as cn_cuts_may_lack */
     enum cn_list_action action;
     struct cn_list_count counts[CN_LIST_RANGES];
 
     /* The results. */
-    enum err damage; /* why its records could not be read */
+    struct origin cut; /* of the snapshot; none: a partial listing goes without this chain */
+    enum err damage;   /* why its records could not be read */
     bool is_count_unreadable;
 };
 
@@ -62,6 +64,7 @@ struct cn_list_task {
     const struct cn_list_chain *without_cut; /* not NULL: the snapshot cannot be read there */
     struct wire_list_item *items;
     struct wire_part_item *part_items;
+    struct wire_lost_range lost[WIRE_LOST_RANGES_MAX];
     struct wire_listed listed;
     struct wire_parts_listed parts;
     struct cn_list_strings *strings;

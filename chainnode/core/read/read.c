@@ -308,18 +308,20 @@ static void answer_that(struct cn_core *core, struct cn_chain *chain, uint64_t c
 static void answer_snapshot(struct cn_core *core, struct cn_chain *chain, uint64_t conn,
                             const struct wire_get *get)
 {
-    struct cn_snapshot_place place;
+    struct origin cut;
     enum err err =
-        cn_snapshot_find(core, chain, get->bucket, get->snapshot, get->map_version, &place);
+        cn_snapshot_find(core, chain, get->bucket, get->snapshot, get->map_version, &cut);
     if (err != ERR_OK) {
         cn_refuse(core, conn, get->request, err, NULL, cn_snapshot_error_text(err));
         return;
     }
     struct cn_object_state state;
     struct cn_key key;
-    err = cn_snapshot_get(core, chain, get, &place, &state, &key);
+    err = cn_snapshot_get(core, chain, get, cut, &state, &key);
     if (err == ERR_NOT_FOUND)
         cn_refuse(core, conn, get->request, ERR_CORRUPT, NULL, cn_snapshot_error_text(ERR_CORRUPT));
+    else if (err == ERR_OK && !state.exists)
+        answer_absent(core, chain, conn, get);
     else
         answer_state(core, chain, conn, get, err, &state, &key);
 }

@@ -5,26 +5,17 @@
 
 #include "chainnode/core/types/cn_internal.h"
 
-/* A snapshot in one chain. */
-struct cn_snapshot_place {
-    struct origin cut;
-    uint64_t broken_epoch; /* not 0: the chain was then restarted from an incomplete replica */
-};
-
-/* The epoch of the first restart from an incomplete replica after `cut`, or 0. */
-uint64_t cn_snapshot_broken_epoch(const struct cn_chain *chain, struct origin cut);
 /* Errors are for the client, and cn_snapshot_error_text explains them. */
 enum err cn_snapshot_find(struct cn_core *core, struct cn_chain *chain, uint64_t bucket,
-                          uint64_t snapshot, uint64_t map_version,
-                          struct cn_snapshot_place *ret_place);
+                          uint64_t snapshot, uint64_t map_version, struct origin *ret_cut);
 /* NULL: the error's usual text will do. */
 const char *cn_snapshot_error_text(enum err err);
 
 /* The object or version that `get` asks for, and the key of its record. If the value is wanted and
- * corrupt, the state lacks it. Errors are those of the store, or ERR_NOT_FOUND if a restart may
- * have lost the answer. Release the state in any case. */
+ * corrupt, the state lacks it. Errors are those of the store, or ERR_NOT_FOUND if a lost record
+ * could change the answer (R140). Release the state in any case. */
 enum err cn_snapshot_get(struct cn_core *core, const struct cn_chain *chain,
-                         const struct wire_get *get, const struct cn_snapshot_place *place,
+                         const struct wire_get *get, struct origin cut,
                          struct cn_object_state *ret_state, struct cn_key *ret_key);
 
 #endif

@@ -3,6 +3,7 @@
 #include "chainnode/core/format/kept_key.h"
 #include "chainnode/core/format/rows_codec.h"
 #include "chainnode/core/format/rows_version.h"
+#include "chainnode/core/objects/lossy_scan.h"
 #include "wire/version_id.h"
 
 enum { SKIPS_PER_VIEW = 8192, SKIPS_MIN = 16 };
@@ -12,12 +13,13 @@ struct iterator {
     uint32_t chain;
     uint64_t range; /* a bucket or its shadow */
     struct origin cut;
-    struct kv_scan current;
+    const struct cn_snapshot_losses *losses;
+    struct cn_lossy_scan current;
     bool has_current;
-    struct kv_scan kept;
+    struct cn_lossy_scan kept;
     bool has_kept;
     struct cn_key kept_key; /* the key that the kept record had */
-    bool has_ended;         /* that record ended before the cut */
+    struct origin ended;    /* of that record */
     bool is_current_used;   /* these two scans move on before the next key is looked at */
     bool is_kept_used;
     struct cn_name name; /* of the last key */
@@ -28,17 +30,17 @@ struct iterator {
 
 static void next_current(struct iterator *it)
 {
-    it->has_current = kv_scan_next(&it->current);
+    it->has_current = cn_lossy_scan_next(&it->current);
     it->is_current_used = false;
     if (!it->has_current && it->err == ERR_OK)
-        it->err = kv_iterator_err(it->view->store, it->current.iterator);
+        it->err = it->current.err;
 }
 
 /* Moves to the next key. It seeks, because a key can have a kept record for every snapshot. */
 static void next_kept(struct iterator *it)
 {
     it->is_kept_used = false;
-    while ((it->has_kept = kv_scan_next(&it->kept))) {
+    while ((it->has_kept = cn_lossy_scan_next(&it->kept))) {
         struct cn_key key;
         struct origin ended;
         if (!cn_kept_key_decode(it->kept.key, &key, &ended) || ended.lsn > CN_LSN_MAX) {
@@ -48,19 +50,19 @@ static void next_kept(struct iterator *it)
         bool is_same = slice_equal(cn_key_slice(&key), cn_key_slice(&it->kept_key));
         if (!is_same) {
             it->kept_key = key;
-            it->has_ended = origin_compare(ended, it->cut) < 0;
+            it->ended = ended;
             return;
         }
         struct cn_key behind = cn_key_kept(cn_key_slice(&key), CN_ENDED_LAST);
-        kv_scan_seek(&it->kept, cn_key_slice(&behind));
+        cn_lossy_scan_seek(&it->kept, cn_key_slice(&behind));
     }
     if (it->err == ERR_OK)
-        it->err = kv_iterator_err(it->view->store, it->kept.iterator);
+        it->err = it->kept.err;
 }
 
 static void seek_kept(struct iterator *it, const struct cn_key *key)
 {
-    kv_scan_seek(&it->kept, cn_key_slice(key));
+    cn_lossy_scan_seek(&it->kept, cn_key_slice(key));
     it->kept_key.length = 0;
     it->is_kept_used = true;
 }
@@ -69,7 +71,7 @@ static void seek(struct kv_iterator *iterator, struct slice key)
 {
     struct iterator *it = (struct iterator *)iterator;
     struct cn_key bound = cn_key_kept_bound(it->range, key);
-    kv_scan_seek(&it->current, key);
+    cn_lossy_scan_seek(&it->current, key);
     it->is_current_used = true;
     seek_kept(it, &bound);
 }
@@ -119,12 +121,14 @@ static bool next(struct kv_iterator *iterator, struct slice *ret_key, struct sli
         }
         if (stops_at(it, key.name))
             return false;
-        if (it->is_kept_used && it->has_ended) { /* a later record of this key may be the one */
+        struct origin ended = it->is_kept_used ? it->ended : CN_ENDED_LAST;
+        if (origin_compare(ended, it->cut) < 0) { /* a later record of this key may be the one */
             struct cn_key later = cn_key_kept(*ret_key, it->cut);
             seek_kept(it, &later);
             it->is_current_used = false;
         } else if (origin_compare(record.version, it->cut) < 0) {
-            return true;
+            if (cn_snapshot_losses_spare(it->losses, it->cut, *ret_key, ended))
+                return true;
         } else if (key.is_version && !wire_id_is_null(key.id) &&
                    origin_compare(key.id, it->cut) > 0) {
             struct cn_key older = cn_key_version(it->chain, key.bucket, key.name, it->cut);
@@ -137,12 +141,14 @@ static bool next(struct kv_iterator *iterator, struct slice *ret_key, struct sli
 static struct kv_iterator *iterate(void *context, unsigned family, struct slice from,
                                    struct slice to)
 {
+    PRE(family == CN_FAMILY_OBJECTS);
     struct cn_snapshot_view *view = context;
     struct iterator *it = mem_calloc(1, sizeof *it);
     it->view = view;
     it->chain = bytes_get_u32(from.data);
     it->range = bytes_get_u64(from.data + sizeof it->chain);
     it->cut = view->cut;
+    it->losses = view->losses;
     it->is_current_used = it->is_kept_used = true;
     struct cn_key first = (it->range & CN_SHADOW_BIT) != 0
                               ? cn_key_versions(it->chain, it->range, view->first)
@@ -152,8 +158,9 @@ static struct kv_iterator *iterate(void *context, unsigned family, struct slice 
     struct cn_key kept_from = cn_key_kept_bound(it->range, from);
     struct cn_key kept_to = cn_key_kept_bound(it->range, to);
     /* In this order, a record that a batch moves in between is seen twice instead of never. */
-    it->current = kv_scan_heads(view->store, family, from, to);
-    it->kept = kv_scan_heads(view->store, family, cn_key_slice(&kept_from), cn_key_slice(&kept_to));
+    it->current = cn_lossy_scan_begin(view->store, it->losses, it->cut, from, to);
+    it->kept = cn_lossy_scan_begin(view->store, it->losses, it->cut, cn_key_slice(&kept_from),
+                                   cn_key_slice(&kept_to));
     return (struct kv_iterator *)it;
 }
 
@@ -165,8 +172,8 @@ static enum err error_of(struct kv_iterator *iterator)
 static void free_iterator(struct kv_iterator *iterator)
 {
     struct iterator *it = (struct iterator *)iterator;
-    kv_scan_abandon(&it->current);
-    kv_scan_abandon(&it->kept);
+    (void)cn_lossy_scan_end(&it->current);
+    (void)cn_lossy_scan_end(&it->kept);
     mem_free(it);
 }
 

@@ -1,6 +1,7 @@
 /* A read-only store that shows the objects and versions of a bucket as they were at a cut (R90), so
  * that listings work on a snapshot as they do on the bucket. It has only iterators, over the heads
- * of records; each merges the current records of its range with the kept ones.
+ * of records; each merges the current records of its range with the kept ones. It leaves out
+ * what a loss has made doubtful (R140); snapshot_page.h decides whether that matters.
  *
  * A snapshot may show none of a million consecutive keys, and a slice of a scan has to stay short.
  * So an iterator ends early once it has skipped its share of keys. Then the view is complete only
@@ -8,7 +9,7 @@
 #ifndef CATENA_CHAINNODE_CORE_READ_SNAPSHOT_VIEW_H
 #define CATENA_CHAINNODE_CORE_READ_SNAPSHOT_VIEW_H
 
-#include "chainnode/core/types/cn_internal.h"
+#include "chainnode/core/objects/snapshot_losses.h"
 
 struct cn_name {
     uint8_t bytes[BOUND_KEY_BYTES];
@@ -18,10 +19,11 @@ struct cn_name {
 struct cn_snapshot_view {
     struct kv kv; /* the view as a store */
     const struct kv *store;
-    struct origin cut;         /* of the chain in which the next iterator is opened */
-    struct slice first;        /* iterators leave out lower names */
-    uint32_t skips_max;        /* for each iterator */
-    struct cn_name stopped_at; /* empty: no iterator has ended early */
+    struct origin cut;                       /* of the chain in which the next iterator is opened */
+    const struct cn_snapshot_losses *losses; /* of that chain; they outlive the iterator */
+    struct slice first;                      /* iterators leave out lower names */
+    uint32_t skips_max;                      /* for each iterator */
+    struct cn_name stopped_at;               /* empty: no iterator has ended early */
 };
 
 /* The view must not move afterwards, and needs no release. */

@@ -66,6 +66,21 @@ static bool add_current_and_kept(struct cn_core *core, struct cn_key key, struct
                      cn_key_kept(cn_key_slice(&key), CN_ENDED_LAST), life);
 }
 
+static void set_snapshots(const struct cn_cut_list *list, uint64_t bucket,
+                          const struct lifetime *life, struct wire_damaged *item)
+{
+    item->bucket_id = bucket;
+    for (uint32_t i = 0; i < list->count; i++) {
+        const struct cn_cut *cut = &list->cuts[i];
+        if (origin_compare(cut->position, life->from) < 0 ||
+            origin_compare(cut->position, life->to) > 0)
+            continue;
+        if (item->snapshot_first == 0)
+            item->snapshot_first = cut->snapshot;
+        item->snapshot_last = cut->snapshot;
+    }
+}
+
 unsigned cn_damaged_find_snapshots(struct cn_core *core, const struct cn_chain *chain,
                                    uint64_t bucket, struct cn_reference wanted,
                                    struct wire_damaged *item)
@@ -73,19 +88,24 @@ unsigned cn_damaged_find_snapshots(struct cn_core *core, const struct cn_chain *
     struct origin id = origin_is_none(item->id) ? WIRE_ID_NULL : item->id;
     struct lifetime life = {.wanted = wanted, .from = CN_ENDED_LAST};
     struct cn_cut_list list;
-    bool is_known =
-        cn_cuts_read(core, chain, bucket, &list) == ERR_OK && list.count > 0 &&
+    if (cn_cuts_read(core, chain, bucket, &list) == ERR_OK && list.count > 0 &&
         add_current_and_kept(core, cn_key_object(chain->id, bucket, item->key), &life) &&
-        add_current_and_kept(core, cn_key_version(chain->id, bucket, item->key, id), &life);
-    for (uint32_t i = 0; is_known && i < list.count; i++) {
-        const struct cn_cut *cut = &list.cuts[i];
-        if (origin_compare(cut->position, life.from) < 0 ||
-            origin_compare(cut->position, life.to) > 0)
-            continue;
-        if (item->snapshot_first == 0)
-            item->snapshot_first = cut->snapshot;
-        item->snapshot_last = cut->snapshot;
-    }
+        add_current_and_kept(core, cn_key_version(chain->id, bucket, item->key, id), &life))
+        set_snapshots(&list, bucket, &life, item);
     cn_cut_list_release(&list);
     return life.work;
+}
+
+void cn_damaged_record_snapshots(struct cn_core *core, const struct cn_chain *chain,
+                                 struct slice record_key, struct wire_damaged *item)
+{
+    struct cn_object_key key;
+    if (!cn_object_key_decode(record_key, &key) || cn_space_of(key.bucket) != CN_SPACE_OBJECTS)
+        return;
+    const struct lifetime life = {.from = item->version,
+                                  .to = origin_is_none(key.ended) ? CN_ENDED_LAST : key.ended};
+    struct cn_cut_list list;
+    if (cn_cuts_read(core, chain, key.bucket, &list) == ERR_OK)
+        set_snapshots(&list, key.bucket, &life, item);
+    cn_cut_list_release(&list);
 }

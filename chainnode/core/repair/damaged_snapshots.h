@@ -11,5 +11,8 @@
 unsigned cn_damaged_find_snapshots(struct cn_core *core, const struct cn_chain *chain,
                                    uint64_t bucket, struct cn_reference wanted,
                                    struct wire_damaged *item);
+/* The same for the value of one record, which was written at item->version. */
+void cn_damaged_record_snapshots(struct cn_core *core, const struct cn_chain *chain,
+                                 struct slice record_key, struct wire_damaged *item);
 
 #endif

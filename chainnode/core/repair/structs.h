@@ -84,6 +84,7 @@ struct cn_loss {
     struct content_sum missing; /* of the records that would fill the ranges */
     struct cn_gap_log log;
     bool is_tainted;        /* an update has touched the ranges, so no donor may fill them */
+    struct origin declared; /* the position of its first LOSS entry; none after a chain restart */
     struct origin given_up; /* the position of the operator's entry; none: the loss is open */
     uint64_t restart_epoch; /* of the chain restart that gave up nothing else; otherwise 0 */
 };
@@ -152,7 +153,15 @@ struct cn_fetch {
     struct buf *record; /* what the next batch stores in the chunk's place */
 };
 
+/* The keys of lost ranges that this node has found in its value log (logged_names.h). */
+struct cn_logged_names {
+    uint64_t due_us;
+    struct buf *record; /* owned; NULL: it was not read yet */
+    bool is_searching;
+};
+
 struct cn_repair {
+    struct cn_logged_names names;
     struct list_node chains;  /* those with bad chunks */
     uint32_t count;           /* bad chunks of all chains */
     struct kv_batch *unsaved; /* changes of the durable lists, for the next batch */

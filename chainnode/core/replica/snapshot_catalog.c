@@ -216,6 +216,15 @@ bool cn_snapshot_is_deleted(const struct cn_core *core, uint64_t id)
     return cn_map_covers(core, id);
 }
 
+const struct wire_map_snapshot *cn_snapshot_next(const struct cn_core *core, size_t *cursor)
+{
+    const struct snapshot *snapshot;
+    while ((snapshot = map_next(&core->snapshots.by_id, cursor, NULL)) != NULL)
+        if (snapshot->info.state == WIRE_SNAPSHOT_READY)
+            return &snapshot->info;
+    return NULL;
+}
+
 bool cn_bucket_has_snapshots(const struct cn_core *core, uint64_t bucket)
 {
     return map_get(&core->snapshots.buckets, bucket) != NULL;

@@ -21,6 +21,8 @@ enum err cn_snapshot_state(const struct cn_core *core, uint64_t bucket, uint64_t
 bool cn_map_covers(const struct cn_core *core, uint64_t id);
 /* Whether the masters have committed that the snapshot is deleted or called off. */
 bool cn_snapshot_is_deleted(const struct cn_core *core, uint64_t id);
+/* Iterates over the snapshots that are ready, in no order. *cursor begins at 0. NULL at the end. */
+const struct wire_map_snapshot *cn_snapshot_next(const struct cn_core *core, size_t *cursor);
 bool cn_bucket_has_snapshots(const struct cn_core *core, uint64_t bucket);
 
 #endif

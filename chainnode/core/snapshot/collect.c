@@ -5,6 +5,7 @@
 #include "chainnode/core/format/rows_version.h"
 #include "chainnode/core/objects/cuts.h"
 #include "chainnode/core/objects/kept.h"
+#include "chainnode/core/objects/lossy_scan.h"
 #include "chainnode/core/objects/object.h"
 #include "chainnode/core/replica/rotten.h"
 #include "chainnode/core/replica/snapshot_catalog.h"
@@ -19,6 +20,7 @@ struct round {
     struct cn_core *core;
     struct cn_chain *chain; /* whose turn it is */
     struct cn_collection *pass;
+    struct cn_snapshot_losses losses; /* of that chain */
     unsigned work;
 };
 
@@ -127,16 +129,16 @@ static enum err find_bucket(const struct round *round, uint64_t space, uint64_t 
 {
     struct cn_key from = start_of(round->chain, space | round->pass->bucket);
     struct cn_key to = start_of(round->chain, space | *next);
-    struct kv_scan records =
-        kv_scan_heads(&round->core->kv, CN_FAMILY_OBJECTS, cn_key_slice(&from), cn_key_slice(&to));
+    struct cn_lossy_scan records = cn_lossy_scan_begin(
+        &round->core->kv, &round->losses, CN_CUT_TO_COME, cn_key_slice(&from), cn_key_slice(&to));
     struct cn_object_key key;
-    if (kv_scan_next(&records)) {
+    if (cn_lossy_scan_next(&records)) {
         if (cn_object_key_decode(records.key, &key))
             *next = cn_without_space(key.bucket);
         else
             records.err = ERR_CORRUPT;
     }
-    return kv_scan_end(&records);
+    return cn_lossy_scan_end(&records);
 }
 
 /* Kept records without a list are left if an operator has given up a lost list (R64). */
@@ -156,12 +158,26 @@ static bool next_bucket(struct round *round)
     return round->pass->is_running;
 }
 
+/* Such a bucket waits for the pass that follows the end of the loss (R140). */
+static bool is_in_open_loss(const struct round *round)
+{
+    uint64_t bucket = round->pass->bucket;
+    return cn_snapshot_losses_meet_cuts(&round->losses, CN_CUT_TO_COME, bucket) ||
+           cn_snapshot_losses_meet(&round->losses, CN_CUT_TO_COME,
+                                   start_of(round->chain, cn_kept_bucket(bucket)),
+                                   start_of(round->chain, cn_kept_bucket(bucket) + 1));
+}
+
 static void take_step(struct round *round)
 {
     bool is_in_bucket = round->pass->cursor.length > 0;
     round->work += SCAN_WORK;
     if (!is_in_bucket && !next_bucket(round))
         return;
+    if (round->losses.count > 0 && is_in_open_loss(round)) {
+        end_bucket(round->pass);
+        return;
+    }
     struct cn_cut_list list;
     enum err err = cn_cuts_read(round->core, round->chain, round->pass->bucket, &list);
     if (err != ERR_OK)
@@ -182,10 +198,13 @@ static void take_turn(struct round *round, struct cn_chain *chain)
     round->pass = chain->snapshots.collection;
     if (!round->pass->is_running)
         *round->pass = (struct cn_collection){.deletions = round->core->snapshots.deletions,
+                                              .losses = cn_snapshot_losses_digest(chain),
                                               .is_running = true,
                                               .wait_lsn = chain->applied.lsn};
+    round->losses = cn_snapshot_losses_of(chain);
     while (may_work(round))
         take_step(round);
+    cn_snapshot_losses_release(&round->losses);
     round->work += SCAN_WORK;
 }
 
@@ -198,7 +217,8 @@ static bool has_work(const struct cn_core *core, const struct cn_chain *chain)
         return false;
     if (pass != NULL && pass->is_running)
         return chain->settled.lsn >= pass->wait_lsn;
-    return pass == NULL || pass->deletions != core->snapshots.deletions;
+    return pass == NULL || pass->deletions != core->snapshots.deletions ||
+           pass->losses != cn_snapshot_losses_digest(chain);
 }
 
 /* Chains take turns in the order of their numbers. */

@@ -51,7 +51,7 @@ static bool cut_chain(struct cn_core *core, struct cn_chain *chain, const struct
     if (newest.snapshot == hold->snapshot)
         return newest.position.lsn <= chain->committed || PLANTED(R88_UNCOMMITTED_CUT_REPORTED);
     bool has_intents = cn_intents_hurry(core, chain, hold->bucket) && !PLANTED(R88_CUT_WITH_INTENT);
-    if (!has_intents && cn_may_change_cuts(core, chain))
+    if (!has_intents && cn_may_change_cuts(core, chain) && !cn_cuts_are_lost(chain, hold->bucket))
         order_cut(core, chain, hold);
     return false;
 }

@@ -22,6 +22,7 @@ struct cn_cut {
 /* A head's pass over the buckets of its chain, for cuts and kept records to delete (R92). */
 struct cn_collection {
     uint64_t deletions; /* the value of cn_snapshots.deletions when the last pass began */
+    uint64_t losses;    /* the digest of the chain's losses at that time */
     bool is_running;
     uint64_t bucket;      /* the pass has finished all lower buckets */
     struct cn_key cursor; /* not empty: the next kept record of that bucket */
@@ -32,6 +33,15 @@ struct cn_collection {
 struct cn_chain_snapshots {
     struct map newest;                /* a cache: bucket -> struct cn_cut */
     struct cn_collection *collection; /* owned or NULL */
+};
+
+/* Which snapshots have lost something in this node's chains (survey.h). */
+struct cn_survey {
+    uint64_t due_us;
+    uint64_t digest;                   /* of what the last pass began with; 0: nothing is lost */
+    struct cn_survey_pass *pass;       /* owned; NULL between passes */
+    struct wire_snapshot_loss *losses; /* owned: the result of the last complete pass */
+    uint32_t losses_count;
 };
 
 struct cn_snapshots {
@@ -52,6 +62,8 @@ struct cn_snapshots {
     uint64_t collect_us;    /* when the collector looks for work next */
     uint32_t collect_chain; /* the chain that had the last turn */
     bool is_collecting;
+
+    struct cn_survey survey;
 };
 
 #endif

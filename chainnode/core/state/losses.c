@@ -180,8 +180,10 @@ bool cn_losses_next(const struct cn_chain *chain, uint32_t *cursor, struct cn_lo
     }
     for (uint32_t i = 0; i < chain->losses.count; i++) {
         const struct cn_loss *loss = &chain->losses.items[i];
-        whole = (struct cn_lost_range){
-            .is_lost = true, .records = loss->missing.rows, .given_up = loss->given_up};
+        whole = (struct cn_lost_range){.is_lost = true,
+                                       .records = loss->missing.rows,
+                                       .declared = loss->declared,
+                                       .given_up = loss->given_up};
         if (take(&loss->ranges, whole, &index, ret_range) ||
             take(&loss->names, whole, &index, ret_range))
             return true;

@@ -47,6 +47,7 @@ struct cn_lost_range {
     bool is_key;
     bool is_lost;           /* every running node was asked in vain */
     uint64_t records;       /* how many are missing in it; 0: not known */
+    struct origin declared; /* not none: its records were written before this position */
     struct origin given_up; /* none: it is still missing */
 };
 

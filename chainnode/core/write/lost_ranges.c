@@ -70,6 +70,7 @@ static void declare(struct cn_core *core, struct cn_chain *chain)
     struct cn_loss *loss = cn_losses_add(&losses);
     cn_gaps_add_all(&loss->ranges, lost->ranges.items, lost->ranges.count);
     cn_gaps_add_all(&loss->names, lost->names.items, lost->names.count);
+    loss->declared = (struct origin){chain->epoch, chain->applied.lsn + 1};
     loss->missing = lost->deficit;
     loss->is_tainted = lost->is_tainted;
     loss->log = lost->log;

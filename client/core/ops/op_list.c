@@ -108,6 +108,7 @@ static void send_part(struct cl_core *core, struct op *op, uint32_t number)
         .chains_count = part->chains_count,
         .want_meta = op->in.want_meta,
         .want_usage = op->in.want_usage,
+        .is_partial = op->in.is_partial,
         .uploads = op->in.uploads,
         .versions = page_wants_versions(op),
         .after_id = op->in.after_multi,
@@ -204,6 +205,18 @@ static void add_usage(const struct op *op, struct cl_result *result)
     }
 }
 
+static void add_lost(struct list_scan *scan, struct cl_result *result)
+{
+    scan->lost =
+        mem_calloc(((size_t)scan->parts_count * WIRE_LOST_RANGES_MAX) + 1, sizeof *scan->lost);
+    result->lost = scan->lost;
+    for (uint32_t i = 0; i < scan->parts_count; i++) {
+        const struct wire_listed *listed = &scan->parts[i].reply.u.listed;
+        for (uint32_t k = 0; scan->parts[i].state == SCAN_ANSWERED && k < listed->lost_count; k++)
+            scan->lost[result->lost_count++] = listed->lost[k];
+    }
+}
+
 static void merge(struct cl_core *core, struct op *op)
 {
     struct list_scan *scan = op->scan;
@@ -224,6 +237,8 @@ static void merge(struct cl_core *core, struct op *op)
         .truncated = is_truncated,
     };
     add_usage(op, &result);
+    if (op->in.is_partial)
+        add_lost(scan, &result);
     op_end(core, op, &result, NULL);
 }
 

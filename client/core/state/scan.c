@@ -16,6 +16,7 @@ void scan_release(struct op *op)
     mem_free(scan->parts);
     mem_free(scan->covered);
     mem_free(scan->items);
+    mem_free(scan->lost);
     mem_free(scan);
     op->scan = NULL;
 }

@@ -36,6 +36,7 @@ struct list_scan {
     uint32_t refills;                /* how often nodes were asked for more than their shares */
     struct wire_list_item *items;    /* merged; they point into the replies */
     uint32_t items_count;
+    struct wire_lost_range *lost; /* of all replies, into which they point */
 };
 
 /* Sets op->scan, with every chain of the map open. */

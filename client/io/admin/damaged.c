@@ -42,6 +42,7 @@ struct asking {
     struct finding *findings;
     size_t count;
     size_t capacity;
+    size_t keys_capacity; /* of list.lost_keys */
     bool is_denied;
 };
 
@@ -113,11 +114,31 @@ static void add_item(struct asking *asking, uint32_t node, const struct wire_dam
     };
 }
 
-static void ask_page(struct asking *asking, uint64_t conn, uint32_t chain, struct id128 upload)
+static void add_key(struct asking *asking, const struct wire_damaged *item)
+{
+    struct catena_damaged_list *list = asking->list;
+    if (list->lost_key_count == asking->keys_capacity) {
+        asking->keys_capacity = asking->keys_capacity == 0 ? 16 : asking->keys_capacity * 2;
+        list->lost_keys =
+            mem_realloc(list->lost_keys, asking->keys_capacity * sizeof *list->lost_keys);
+    }
+    list->lost_keys[list->lost_key_count++] = (struct catena_lost_key){
+        .chain = item->chain,
+        .bucket = copy_bucket(item),
+        .key = copy_text(item->key),
+        .key_length = item->key.length,
+        .may_be_deleted = item->may_be_deleted,
+    };
+}
+
+static void ask_page(struct asking *asking, uint64_t conn, const struct wire_damage_listed *after)
 {
     struct wire_message message = {.type = WIRE_DAMAGE_LIST};
-    message.u.damage_list =
-        (struct wire_damage_list){.request = 1, .chain = chain, .upload = upload};
+    message.u.damage_list = (struct wire_damage_list){.request = 1,
+                                                      .chain = after->chain,
+                                                      .upload = after->upload,
+                                                      .wants_names = true,
+                                                      .name = after->name};
     (void)transport_send(asking->transport, conn, &message);
     transport_flush(asking->transport);
 }
@@ -125,14 +146,23 @@ static void ask_page(struct asking *asking, uint64_t conn, uint32_t chain, struc
 static void take_page(struct asking *asking, size_t place, uint64_t conn,
                       const struct wire_damage_listed *listed)
 {
-    for (uint32_t i = 0; i < listed->items_count; i++)
-        add_item(asking, asking->cluster->nodes[place].node, &listed->items[i]);
+    for (uint32_t i = 0; i < listed->items_count; i++) {
+        if (listed->items[i].is_named)
+            add_key(asking, &listed->items[i]);
+        else
+            add_item(asking, asking->cluster->nodes[place].node, &listed->items[i]);
+    }
+    asking->list->is_searching = asking->list->is_searching || listed->is_searching;
+    if (listed->is_searching)
+        note_incomplete(asking, place, "it is still searching its value log for lost keys");
+    if (listed->has_more_names)
+        note_incomplete(asking, place, "its value log has more lost keys than it lists");
     if (listed->incomplete)
         note_incomplete(asking, place,
                         "it has more corrupt pieces than it lists; the others appear when "
                         "these are repaired or deleted");
     if (listed->truncated)
-        ask_page(asking, conn, listed->chain, listed->upload);
+        ask_page(asking, conn, listed);
     else
         end_node(asking, place, NULL);
 }
@@ -144,7 +174,7 @@ static void take_event(struct asking *asking, const struct transport_event *even
     if (place >= asking->cluster->node_count || !asking->is_awaited[place])
         return;
     if (event->kind == TRANSPORT_OPENED) {
-        ask_page(asking, event->conn, 0, (struct id128){0});
+        ask_page(asking, event->conn, &(struct wire_damage_listed){0});
     } else if (event->kind != TRANSPORT_MESSAGE) {
         end_node(asking, place, event->text[0] != '\0' ? event->text : err_text(event->err));
     } else if (message->type == WIRE_DAMAGE_LISTED) {
@@ -259,6 +289,41 @@ static void merge(struct asking *asking)
     asking->count = (size_t)(last - asking->findings) + 1;
 }
 
+static int compare_keys(const void *left, const void *right)
+{
+    const struct catena_lost_key *a = left;
+    const struct catena_lost_key *b = right;
+    int order = strcmp(a->bucket, b->bucket);
+    return order != 0
+               ? order
+               : slice_compare(slice_of(a->key, a->key_length), slice_of(b->key, b->key_length));
+}
+
+static void key_release(struct catena_lost_key *key)
+{
+    mem_free(key->bucket);
+    mem_free(key->key);
+}
+
+/* A key is named by each of its records, and by each replica. */
+static void merge_keys(struct catena_damaged_list *list)
+{
+    if (list->lost_key_count == 0)
+        return;
+    qsort(list->lost_keys, list->lost_key_count, sizeof *list->lost_keys, compare_keys);
+    struct catena_lost_key *last = &list->lost_keys[0];
+    for (size_t i = 1; i < list->lost_key_count; i++) {
+        struct catena_lost_key *key = &list->lost_keys[i];
+        if (compare_keys(last, key) != 0) {
+            *++last = *key;
+            continue;
+        }
+        last->may_be_deleted = last->may_be_deleted && key->may_be_deleted;
+        key_release(key);
+    }
+    list->lost_key_count = (size_t)(last - list->lost_keys) + 1;
+}
+
 /* ---- snapshots ---- */
 
 /* The items are sorted by bucket, so only the latest catalog is worth comparing. */
@@ -329,6 +394,7 @@ static enum catena_status get(struct catena_client *client, const struct catena_
     transport_free(asking.transport);
     mem_free(asking.is_awaited);
     merge(&asking);
+    merge_keys(&result->list);
     fill_list(client, &asking, result);
     mem_free(asking.findings);
     if (asking.is_denied)
@@ -364,6 +430,9 @@ void catena_damaged_free(struct catena_damaged_list *list)
         return;
     for (size_t i = 0; i < list->count; i++)
         item_release(&list->items[i]);
+    for (size_t i = 0; i < list->lost_key_count; i++)
+        key_release(&list->lost_keys[i]);
+    mem_free(list->lost_keys);
     mem_free(list->items);
     mem_free(list->snapshots);
     struct result *result = CONTAINER_OF(list, struct result, list);

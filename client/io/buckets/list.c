@@ -19,6 +19,9 @@ struct collected {
     uint32_t limit;
     bool truncated;
     struct fold fold;
+    bool is_partial;
+    struct catena_key_range *lost; /* owned: as the first page has told them */
+    size_t lost_count;
 };
 
 static void add_item(struct collected *all, const struct wire_list_item *from)
@@ -53,10 +56,47 @@ static bool ends_with_group(const struct collected *all, struct slice group)
            slice_equal(slice_of(last->key, last->key_length), group);
 }
 
+static int compare_ranges(const void *left, const void *right)
+{
+    const struct wire_lost_range *a = left;
+    const struct wire_lost_range *b = right;
+    return slice_compare(a->from, b->from);
+}
+
+static size_t copy_bound(char *out, struct slice bound)
+{
+    if (bound.length > 0)
+        memcpy(out, bound.data, bound.length);
+    return bound.length;
+}
+
+/* Ranges of different chains may overlap. */
+static void take_lost(struct collected *all, const struct cl_result *result)
+{
+    struct wire_lost_range *ranges = bytes_copy(result->lost, result->lost_count * sizeof *ranges);
+    qsort(ranges, result->lost_count, sizeof *ranges, compare_ranges);
+    all->lost = mem_calloc(result->lost_count, sizeof *all->lost);
+    for (uint32_t i = 0; i < result->lost_count;) {
+        struct wire_lost_range range = ranges[i++];
+        for (; i < result->lost_count &&
+               (range.to.length == 0 || slice_compare(ranges[i].from, range.to) <= 0);
+             i++)
+            if (range.to.length > 0 &&
+                (ranges[i].to.length == 0 || slice_compare(ranges[i].to, range.to) > 0))
+                range.to = ranges[i].to;
+        struct catena_key_range *out = &all->lost[all->lost_count++];
+        out->from_length = copy_bound(out->from, range.from);
+        out->to_length = copy_bound(out->to, range.to);
+    }
+    free(ranges);
+}
+
 static void take_items(struct wait *wait, const struct call_end *end)
 {
     struct collected *all = wait->context;
     all->truncated = end->result->truncated;
+    if (end->result->lost_count > 0 && all->lost == NULL)
+        take_lost(all, end->result);
     for (uint32_t i = 0; i < end->result->items_count; i++) {
         struct wire_list_item item = end->result->items[i];
         size_t group = fold_group(&all->fold, item.key);
@@ -88,6 +128,7 @@ static enum catena_status list_page(struct catena_client *client, const char *bu
         .delimiter = delimiter,
         .limit = limit,
         .want_meta = want_meta,
+        .is_partial = all->is_partial,
         .deadline_us = deadline_after(client, 0),
     };
     return wait_finish(&wait);
@@ -100,6 +141,7 @@ static void release_items(struct collected *all)
         free(all->items[i].meta);
     }
     free(all->items);
+    free(all->lost);
     *all = (struct collected){0};
 }
 
@@ -133,7 +175,8 @@ static enum catena_status list_pages(struct catena_client *client, const char *b
 
 static enum catena_status run_list(struct catena_client *client, const char *bucket,
                                    struct slice prefix, struct slice after, const char *delimiter,
-                                   uint32_t limit, bool want_meta, struct catena_list *ret_list)
+                                   uint32_t limit, bool want_meta, struct collected *all,
+                                   struct catena_list *ret_list)
 {
     if (client == NULL || bucket == NULL || ret_list == NULL)
         return fail_text(CATENA_INVALID, "client, bucket and ret_list must not be NULL");
@@ -147,16 +190,16 @@ static enum catena_status run_list(struct catena_client *client, const char *buc
     if (!slot_take(client, true, deadline_after(client, 0)))
         return fail_text(CATENA_BUSY, "list %s: %u operations are in flight already", bucket,
                          client->requests_max);
-    struct collected all = {.limit = limit == 0 ? BOUND_LIST_ITEMS : limit};
-    status = list_pages(client, bucket, prefix, after, delimiter, want_meta, &all);
+    all->limit = limit == 0 ? BOUND_LIST_ITEMS : limit;
+    status = list_pages(client, bucket, prefix, after, delimiter, want_meta, all);
     slot_give(client);
     if (status != CATENA_OK) {
-        release_items(&all);
+        release_items(all);
         return status;
     }
-    ret_list->items = all.items;
-    ret_list->count = all.count;
-    ret_list->truncated = all.truncated;
+    ret_list->items = all->items;
+    ret_list->count = all->count;
+    ret_list->truncated = all->truncated;
     return succeed();
 }
 
@@ -166,7 +209,8 @@ enum catena_status catena_list(struct catena_client *client, const char *bucket,
                                struct catena_list *ret_list)
 {
     return run_list(client, bucket, slice_of(prefix, prefix_length),
-                    slice_of(start_after, start_after_length), delimiter, limit, false, ret_list);
+                    slice_of(start_after, start_after_length), delimiter, limit, false,
+                    &(struct collected){0}, ret_list);
 }
 
 enum catena_status catena_list_with_meta(struct catena_client *client, const char *bucket,
@@ -176,7 +220,32 @@ enum catena_status catena_list_with_meta(struct catena_client *client, const cha
                                          struct catena_list *ret_list)
 {
     return run_list(client, bucket, slice_of(prefix, prefix_length),
-                    slice_of(start_after, start_after_length), delimiter, limit, true, ret_list);
+                    slice_of(start_after, start_after_length), delimiter, limit, true,
+                    &(struct collected){0}, ret_list);
+}
+
+enum catena_status catena_snapshot_list_intact(struct catena_client *client, const char *bucket,
+                                               const void *prefix, size_t prefix_length,
+                                               const void *start_after, size_t start_after_length,
+                                               uint32_t limit, struct catena_list *ret_list,
+                                               struct catena_key_range **ret_lost,
+                                               size_t *ret_lost_count)
+{
+    if (bucket == NULL || strchr(bucket, '@') == NULL ||
+        (ret_lost == NULL) != (ret_lost_count == NULL))
+        return fail_text(CATENA_INVALID,
+                         "bucket must name a snapshot, and ret_lost needs ret_lost_count");
+    struct collected all = {.is_partial = true};
+    enum catena_status status =
+        run_list(client, bucket, slice_of(prefix, prefix_length),
+                 slice_of(start_after, start_after_length), NULL, limit, true, &all, ret_list);
+    if (ret_lost == NULL) {
+        free(all.lost);
+        return status;
+    }
+    *ret_lost = all.lost;
+    *ret_lost_count = all.lost_count;
+    return status;
 }
 
 static void take_usage(struct wait *wait, const struct call_end *end)

@@ -9,6 +9,7 @@
 
 _Static_assert(CATENA_SNAPSHOT_NAME_MAX == BOUND_SNAPSHOT_NAME_BYTES &&
                    CATENA_SCHEDULE_NAME_MAX == BOUND_SCHEDULE_NAME_BYTES &&
+                   CATENA_KEY_RANGE_BYTES == BOUND_KEY_BYTES &&
                    (int)CATENA_SNAPSHOT_PINNED_SIZE > (int)SNAPSHOT_REF_BYTES,
                "the header states the limits");
 
@@ -37,6 +38,7 @@ static struct catena_snapshot snapshot_of(struct slice bucket, const struct wire
         .locked_until_ms = from->locked_until_ms,
         .is_locked = from->locked_until_ms > time_ms,
         .is_scheduled = from->is_scheduled,
+        .is_damaged = from->is_damaged,
     };
     copy_text(snapshot.name, sizeof snapshot.name, from->name);
     text_format(snapshot.pinned, sizeof snapshot.pinned, "%.*s@%s~%llu", (int)bucket.length,

@@ -13,6 +13,7 @@
 #include "config_master/core/leader/rescue.h"
 #include "config_master/core/leader/split.h"
 #include "config_master/core/leader/stop.h"
+#include "config_master/core/snapshots/losses.h"
 #include "config_master/core/state/restore_pause.h"
 #include "config_master/core/status/alarms.h"
 #include "config_master/core/status/coding_status.h"
@@ -20,7 +21,17 @@
 #include "config_master/core/status/durability.h"
 #include "config_master/core/status/layout.h"
 #include "config_master/core/status/master_stores.h"
+#include "config_master/core/status/notices.h"
 #include "config_master/core/status/outlook.h"
+
+static void add_damaged_snapshots(const struct cm_core *core, struct wire_message *message)
+{
+    struct text notice = {0};
+    cm_snapshot_losses_print(core, &notice);
+    if (notice.length > 0)
+        cm_notice_add(message, text_cstr(&notice));
+    text_release(&notice);
+}
 
 void cm_op_status(struct cm_core *core, uint64_t conn, const struct wire_admin *admin)
 {
@@ -47,6 +58,7 @@ void cm_op_status(struct cm_core *core, uint64_t conn, const struct wire_admin *
         cm_quotas_status(core, message);
         cm_start_status(core, message);
         cm_master_stores_status(core, message);
+        add_damaged_snapshots(core, message);
         cm_layout_status(core, message);
         cm_durability_status(core, message);
         reply->time_ms = core->time.running_ms;

@@ -253,6 +253,7 @@ struct cm_core {
     struct cm_time_book time;
     struct cm_hold holds[BOUND_SNAPSHOT_HOLDS];
     uint32_t hold_count;
+    struct map snapshot_losses; /* node id -> its last report (snapshots/losses.h) */
     struct cm_scheduler scheduler;
 };
 

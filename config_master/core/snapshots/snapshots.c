@@ -7,6 +7,7 @@
 #include "config_master/core/leader/effects.h"
 #include "config_master/core/leader/live.h"
 #include "config_master/core/snapshots/holds.h"
+#include "config_master/core/snapshots/losses.h"
 #include "config_master/core/snapshots/scheduler.h"
 
 enum { OFFERS_US = 1000000 };
@@ -14,6 +15,7 @@ enum { OFFERS_US = 1000000 };
 void cm_snapshots_release(struct cm_core *core)
 {
     cm_holds_forget(core);
+    cm_snapshot_losses_forget(core);
     cm_scheduler_reset(core);
 }
 
@@ -72,6 +74,7 @@ static void adopt(struct cm_core *core, const struct wire_map_snapshot *offer)
 void cm_snapshots_heard(struct cm_core *core, const struct wire_heartbeat *beat)
 {
     cm_holds_heard(core, beat);
+    cm_snapshot_losses_heard(core, beat);
     struct cm_live *live = cm_live(core, beat->node);
     if (beat->unknown_snapshots_count == 0 || core->now_us < live->offers_due_us ||
         core->state->features < FEATURES_SNAPSHOTS)

@@ -28,6 +28,7 @@ foreach(case alone three)
   integration_script(recovery_${case} recovery.sh 300 ${bin} ${case})
 endforeach()
 
+integration_script(damaged_snapshots damaged_snapshots.sh 200 ${bin})
 integration_script(power_off power_off.sh 120 ${bin})
 integration_script(power_off_all power_off.sh 200 long ${bin} all)
 integration_script(lost_values lost_values.sh 120 ${bin})

@@ -14,7 +14,10 @@ static bool hear(struct world *of, uint32_t node, const struct wire_heartbeat *b
     (void)of;
     (void)context;
     struct heard *last = &heard[node];
-    *last = (struct heard){.stored_map = beat->stored_map};
+    *last =
+        (struct heard){.stored_map = beat->stored_map, .losses_count = beat->snapshot_losses_count};
+    if (beat->snapshot_losses_count > 0)
+        last->loss = beat->snapshot_losses[0];
     if (beat->cuts_count > 0)
         last->cut = beat->cuts[0];
     if (beat->unknown_snapshots_count > 0) {

@@ -13,6 +13,8 @@ struct heard {
     struct wire_map_snapshot offer; /* its name points to `name` */
     char name[BOUND_SNAPSHOT_NAME_BYTES];
     uint64_t stored_map;
+    struct wire_snapshot_loss loss; /* the first one */
+    uint32_t losses_count;
 };
 extern struct heard heard[WORLD_NODES + 1];
 

@@ -10,7 +10,7 @@
 #include "tools/shared/cluster_view.h"
 #include "tools/shared/json.h"
 
-/* A node looks up the names of lost chunks in the background. */
+/* A node looks up the names of lost chunks and records in the background. */
 enum { NAMES_WAIT_MS = 5000, POLL_MS = 100 };
 enum { LEVEL_GIVE_UP = 10 };
 
@@ -19,7 +19,7 @@ static bool has_unnamed(const struct catena_damaged_list *list)
     for (size_t i = 0; i < list->count; i++)
         if (list->items[i].kind == CATENA_DAMAGED_UNNAMED)
             return true;
-    return false;
+    return list->is_searching;
 }
 
 static bool has_id(const struct catena_damaged *item)
@@ -80,6 +80,17 @@ static void write_list(const struct catena_damaged_list *list, size_t out_of_ser
     json_array(&json, "damaged");
     for (size_t i = 0; i < list->count; i++)
         write_item(&json, &list->items[i], list->snapshots[i]);
+    json_end(&json);
+    json_array(&json, "lost_keys");
+    for (size_t i = 0; i < list->lost_key_count; i++) {
+        const struct catena_lost_key *key = &list->lost_keys[i];
+        json_object(&json, NULL);
+        json_text(&json, "bucket", key->bucket);
+        json_bytes(&json, "key", key->key, key->key_length);
+        json_number(&json, "chain", key->chain);
+        json_bool(&json, "may_be_deleted", key->may_be_deleted);
+        json_end(&json);
+    }
     json_end(&json);
     json_bool(&json, "complete", list->is_complete);
     json_number(&json, "copies_out_of_service", out_of_service);
@@ -177,6 +188,13 @@ bool admin_damaged_is_record(const struct catena_damaged *item)
            (item->kind == CATENA_DAMAGED_OBJECT && item->version.lsn == 0);
 }
 
+static void print_key(const struct catena_lost_key *key)
+{
+    (void)printf("lost key   chain %-5" PRIu32 "  %s/", key->chain, key->bucket);
+    name_print(stdout, key->key, key->key_length);
+    (void)printf("%s\n", key->may_be_deleted ? "  (may have been deleted earlier)" : "");
+}
+
 /* What to do about the first item with lost records, or about lost objects. */
 static const char *advice_for(const struct catena_damaged *records, uint32_t features, char *text,
                               size_t size)
@@ -212,6 +230,8 @@ static enum cli_exit report(const struct cli *cli, const struct catena_damaged_l
         if (!cli->is_json)
             print_item(&list->items[i], list->snapshots[i]);
     }
+    for (size_t i = 0; i < list->lost_key_count && !cli->is_json; i++)
+        print_key(&list->lost_keys[i]);
     (void)fflush(stdout);
     if (out_of_service > 0 && !cli->is_json)
         cli_note(cli,

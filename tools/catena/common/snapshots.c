@@ -55,6 +55,7 @@ void snapshots_json(struct json *json, const char *bucket, const struct catena_s
     json_number(json, "locked_until_ms", snapshot->locked_until_ms);
     json_bool(json, "is_locked", snapshot->is_locked);
     json_bool(json, "is_scheduled", snapshot->is_scheduled);
+    json_bool(json, "is_damaged", snapshot->is_damaged);
 }
 
 void snapshots_print(const struct cli *cli, const char *bucket,
@@ -72,7 +73,7 @@ void snapshots_print(const struct cli *cli, const char *bucket,
                  snapshot->is_scheduled ? "  scheduled" : "");
     if (snapshot->is_locked)
         (void)printf("  locked until %s", show_time(snapshot->locked_until_ms, time));
-    (void)printf("\n");
+    (void)printf("%s\n", snapshot->is_damaged ? "  DAMAGED" : "");
 }
 
 enum catena_status snapshots_get_usage(struct cli *cli, const char *bucket,

@@ -13,6 +13,7 @@ static const struct cli_option options[] = {
     {"keep", 0, "N", "schedule: number of snapshots to keep"},
     {"keep-new", 0, NULL, "restore: do not delete objects that the snapshot lacks"},
     {"no-undo", 0, NULL, "restore: do not save the current state as a snapshot first"},
+    {"partial", 0, NULL, "restore: restore what is left of a damaged snapshot"},
     PREVIEW_OPTION,
     UPDATE_FENCE,
 };
@@ -33,7 +34,8 @@ static const struct operation {
     {"rm", "BUCKET NAME", SUBJECT_SNAPSHOT, 0, 0, snapshot_remove},
     {"lock", "BUCKET NAME UNTIL", SUBJECT_SNAPSHOT, 1, 1, snapshot_lock},
     {"diff", "BUCKET@NAME[/PATH] [BUCKET@OTHER]", SUBJECT_SNAPSHOT_TREE, 0, 1, snapshot_diff},
-    {"restore", "[--dry-run] [--keep-new] [--no-undo] [--fence TOKEN] BUCKET@NAME[/PATH]",
+    {"restore",
+     "[--dry-run] [--keep-new] [--no-undo] [--partial] [--fence TOKEN] BUCKET@NAME[/PATH]",
      SUBJECT_SNAPSHOT_TREE, 0, 0, snapshot_restore},
     {"schedule", "BUCKET [NAME --every PERIOD --keep N [--lock PERIOD]]", SUBJECT_BUCKET, 0, 1,
      snapshot_schedule},
@@ -143,7 +145,7 @@ const struct cli_command command_snapshot = {
         "A restore first saves the current state as a snapshot named undo-DATE-TIME, and never\n"
         "overwrites what is written after that. If it is interrupted, run it again.\n"
         "Exit status 3: no such snapshot; 4: the name is in use, or a key changed during the\n"
-        "restore; 10: the snapshot is locked.\n",
+        "restore; 8: the snapshot has lost data; 10: the snapshot is locked.\n",
     .operands_min = 1,
     .operands_max = -1,
     .options = options,

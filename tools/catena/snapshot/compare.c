@@ -42,6 +42,7 @@ struct cursor {
     const char *bucket;
     struct slice prefix;
     bool is_exact; /* only the key that equals the prefix */
+    bool is_partial;
     struct catena_list page;
     size_t at;
 };
@@ -59,9 +60,15 @@ static enum catena_status peek(struct cursor *cursor, const struct catena_list_i
         struct catena_list next = {0};
         struct slice after =
             page->count > 0 ? key_of(&page->items[page->count - 1]) : slice_of("", 0);
-        enum catena_status status = catena_list_with_meta(
-            cursor->client, cursor->bucket, cursor->prefix.data, cursor->prefix.length, after.data,
-            after.length, NULL, cursor->is_exact ? 1 : PAGE_ITEMS, &next);
+        struct slice prefix = cursor->prefix;
+        uint32_t limit = cursor->is_exact ? 1 : PAGE_ITEMS;
+        enum catena_status status =
+            cursor->is_partial && strchr(cursor->bucket, '@') != NULL
+                ? catena_snapshot_list_intact(cursor->client, cursor->bucket, prefix.data,
+                                              prefix.length, after.data, after.length, limit, &next,
+                                              NULL, NULL)
+                : catena_list_with_meta(cursor->client, cursor->bucket, prefix.data, prefix.length,
+                                        after.data, after.length, NULL, limit, &next);
         if (status != CATENA_OK)
             return status;
         catena_list_release(page);
@@ -106,6 +113,7 @@ static enum catena_status walk_prefix(const struct comparison *comparison, const
                          .bucket = comparison->old_bucket,
                          .prefix = slice_of_text(prefix),
                          .is_exact = is_exact,
+                         .is_partial = comparison->is_partial,
                          .page.truncated = true};
     struct cursor new = old;
     new.bucket = comparison->new_bucket;
@@ -127,6 +135,46 @@ enum catena_status compare_walk(const struct comparison *comparison, compare_vis
     char *below = cli_format("%s/", path);
     status = walk_prefix(comparison, below, false, visit, context);
     free(below);
+    return status;
+}
+
+static bool meets(const struct catena_key_range *range, struct slice first, struct slice last)
+{
+    return slice_compare(slice_of(range->from, range->from_length), last) <= 0 &&
+           (range->to_length == 0 ||
+            slice_compare(first, slice_of(range->to, range->to_length)) < 0);
+}
+
+/* The path is asked for as a prefix, which also selects "a.txt" for "a". */
+static bool selects(const char *path, const struct catena_key_range *range)
+{
+    size_t length = strlen(path);
+    if (length == 0 || path[length - 1] == '/')
+        return true;
+    char *first = cli_format("%s/", path);
+    char *last = cli_format("%s/\xff", path); /* no key has this byte */
+    bool is_selected = meets(range, slice_of_text(path), slice_of_text(path)) ||
+                       meets(range, slice_of_text(first), slice_of_text(last));
+    free(first);
+    free(last);
+    return is_selected;
+}
+
+enum catena_status compare_find_lost(const struct comparison *comparison,
+                                     void (*visit)(void *context, const struct catena_key_range *),
+                                     void *context)
+{
+    struct catena_list page = {0};
+    struct catena_key_range *lost = NULL;
+    size_t count = 0;
+    enum catena_status status =
+        catena_snapshot_list_intact(comparison->client, comparison->old_bucket, comparison->path,
+                                    strlen(comparison->path), NULL, 0, 1, &page, &lost, &count);
+    for (size_t i = 0; i < count; i++)
+        if (selects(comparison->path, &lost[i]))
+            visit(context, &lost[i]);
+    catena_list_release(&page);
+    free(lost);
     return status;
 }
 

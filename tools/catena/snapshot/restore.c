@@ -2,11 +2,15 @@
  *
  * It takes an undo snapshot, and applies the differences between that and the wanted snapshot. Each
  * write requires the key to be as the undo snapshot shows it. So whatever a restore replaces is in
- * the undo snapshot, and later writes stay. It keeps no state: a second run compares again. */
+ * the undo snapshot, and later writes stay. It keeps no state: a second run compares again.
+ *
+ * With --partial the listings leave out what is lost. So a key is deleted only after a read has
+ * confirmed that the snapshot did not have it (R140). */
 #include <inttypes.h>
 #include <stdlib.h>
 #include <time.h>
 
+#include "base/lost_fragments.h"
 #include "base/system/clock.h"
 #include "tools/catena/common/update.h"
 #include "tools/catena/copy/copy.h"
@@ -19,8 +23,10 @@ enum { POLL_MS = 100 };
 struct restore {
     const struct snapshot_request *request;
     struct comparison comparison;
-    struct catena_snapshot undo; /* its id is 0 if there is none */
-    struct copy copy;            /* threads, messages and counts; `skipped` counts conflicts */
+    struct catena_snapshot undo;   /* its id is 0 if there is none */
+    struct copy copy;              /* threads, messages and counts; `skipped` counts conflicts */
+    struct catena_key_range *lost; /* owned: where the snapshot may have had further keys */
+    size_t lost_count;
     atomic_bool has_tried_writes;
     atomic_bool is_stopping;
 };
@@ -71,6 +77,10 @@ static void report_failure(const struct job *job, struct mirror_result result)
     struct text name = {0};
     text_append(&name, "%s/", job->restore->request->live.bucket);
     text_append_escaped(&name, slice_of(job->key, job->key_length));
+    /* Unlike other outages, this one concerns a single object. */
+    if (job->restore->comparison.is_partial && result.why != NULL &&
+        strstr(result.why, LOST_FRAGMENTS_TEXT) != NULL)
+        result.exit = CLI_CORRUPT;
     if (result.outcome != MIRROR_RACED)
         copy_failed(copy, result.exit,
                     cli_format("cannot restore %s: %s", text_cstr(&name), result.why));
@@ -84,6 +94,28 @@ static void report_failure(const struct job *job, struct mirror_result result)
     free(result.why);
 }
 
+/* If not, that is reported. A key that is there after all was repaired since the listing. */
+static bool is_surely_new(const struct job *job)
+{
+    struct restore *restore = job->restore;
+    const struct comparison *comparison = &restore->comparison;
+    if (!comparison->is_partial)
+        return true;
+    struct catena_info info = {0};
+    enum catena_status status = catena_stat(comparison->client, comparison->old_bucket, job->key,
+                                            job->key_length, NULL, &info);
+    catena_info_release(&info);
+    if (status == CATENA_CORRUPT)
+        report_failure(job, (struct mirror_result){
+                                MIRROR_REFUSED, CLI_CORRUPT,
+                                cli_format("the snapshot may have lost it, so it stays as it is")});
+    else if (status == CATENA_OK)
+        report_failure(job, mirror_plainly(MIRROR_RACED));
+    else if (status != CATENA_NO_KEY)
+        report_failure(job, mirror_result_of(status, "source"));
+    return status == CATENA_NO_KEY;
+}
+
 static void restore_key(const struct job *job)
 {
     struct restore *restore = job->restore;
@@ -95,7 +127,7 @@ static void restore_key(const struct job *job)
     if (job->difference == COMPARE_UNDECIDED)
         status =
             compare_values(&restore->comparison, slice_of(job->key, job->key_length), &is_same);
-    if (interrupt_seen())
+    if (interrupt_seen() || (is_deletion && !is_surely_new(job)))
         return;
     if (status != CATENA_OK) {
         report_failure(job, mirror_result_of(status, "comparison"));
@@ -172,6 +204,61 @@ static void run_pass(struct restore *restore, compare_visit visit)
 
 /* ---- before and after ---- */
 
+static void add_lost(void *context, const struct catena_key_range *range)
+{
+    struct restore *restore = context;
+    struct catena_key_range *lost = cli_alloc((restore->lost_count + 1) * sizeof *lost);
+    if (restore->lost_count > 0)
+        memcpy(lost, restore->lost, restore->lost_count * sizeof *lost);
+    lost[restore->lost_count++] = *range;
+    free(restore->lost);
+    restore->lost = lost;
+}
+
+/* A lost value within a path is found only when it is copied. */
+static enum cli_exit check_losses(struct restore *restore)
+{
+    const struct cli *cli = restore->request->cli;
+    const struct name *name = &restore->request->name;
+    enum catena_status status = compare_find_lost(&restore->comparison, add_lost, restore);
+    if (status != CATENA_OK)
+        return cli_status_error(cli, status, NULL, "cannot list %s", name->bucket);
+    bool is_damaged =
+        restore->lost_count > 0 || (name->key_length == 0 && snapshots_find(cli, name)->is_damaged);
+    if (is_damaged && !restore->comparison.is_partial)
+        return cli_error(cli, CLI_CORRUPT,
+                         "nothing was restored: %s has lost data. Start any node that is down, or "
+                         "restore what is left with --partial",
+                         name->typed);
+    return CLI_OK;
+}
+
+/* The first key after KEY is KEY with a NUL appended. */
+static void append_bound(struct text *text, const char *word, const char *word_if_after,
+                         struct slice bound)
+{
+    if (bound.length == 0)
+        return;
+    bool is_after = bound.data[bound.length - 1] == '\0';
+    text_append(text, " %s ", is_after ? word_if_after : word);
+    text_append_escaped(text, slice_of(bound.data, bound.length - (is_after ? 1 : 0)));
+}
+
+static void report_lost(struct restore *restore)
+{
+    for (size_t i = 0; i < restore->lost_count; i++) {
+        const struct catena_key_range *range = &restore->lost[i];
+        struct text text = {0};
+        append_bound(&text, "from", "after", slice_of(range->from, range->from_length));
+        append_bound(&text, "before", "up to", slice_of(range->to, range->to_length));
+        copy_failed(&restore->copy, CLI_CORRUPT,
+                    cli_format("cannot restore the objects that %s has lost%s",
+                               restore->request->name.typed,
+                               text.length > 0 ? text_cstr(&text) : ": they may have any name"));
+        text_release(&text);
+    }
+}
+
 /* With a mistyped path, or one that is newer than the snapshot, a restore would only delete. */
 static enum cli_exit check_path(const struct restore *restore)
 {
@@ -182,6 +269,10 @@ static enum cli_exit check_path(const struct restore *restore)
         name->key_length == 0 ? CATENA_OK : compare_has_old(&restore->comparison, &exists);
     if (status != CATENA_OK)
         return cli_status_error(cli, status, NULL, "cannot list %s", name->bucket);
+    if (!exists && restore->lost_count > 0)
+        return cli_error(cli, CLI_CORRUPT,
+                         "nothing was restored: %s has lost whatever it had at %s", name->typed,
+                         name->key);
     if (!exists)
         return cli_error(cli, CLI_NOT_FOUND, "%s has nothing at %s: check the path with catena ls",
                          name->typed, name->key);
@@ -234,6 +325,14 @@ static void print_summary(const struct restore *restore)
         json_number(&json, "unchanged", copy->unchanged);
         json_number(&json, "skipped", copy->skipped);
         json_number(&json, "failed", copy->failed);
+        json_array(&json, "lost_ranges");
+        for (size_t i = 0; i < restore->lost_count; i++) {
+            json_object(&json, NULL);
+            json_bytes(&json, "from", restore->lost[i].from, restore->lost[i].from_length);
+            json_bytes(&json, "to", restore->lost[i].to, restore->lost[i].to_length);
+            json_end(&json);
+        }
+        json_end(&json);
         json_text(&json, "undo", restore->undo.id != 0 ? restore->undo.name : NULL);
         json_bool(&json, "is_complete", copy->failed + copy->skipped == 0 && !interrupt_seen());
         json_bool(&json, "dry_run", is_dry_run);
@@ -261,6 +360,12 @@ static enum cli_exit report(const struct restore *restore)
         print_summary(restore);
     if (interrupt_seen())
         return cli_error(cli, CLI_INTERRUPTED, "interrupted: run the restore again to finish it");
+    if (copy->exit == CLI_CORRUPT)
+        return cli_error(
+            cli, CLI_CORRUPT, "the restore is incomplete, because data is lost: %s",
+            restore->comparison.is_partial
+                ? "see above, and catena admin damaged"
+                : "start any node that is down, or restore what is left with --partial");
     if (copy->exit != CLI_OK)
         return cli_error(cli, copy->exit,
                          "the restore is incomplete: fix the cause, and run it again to finish it");
@@ -269,7 +374,33 @@ static enum cli_exit report(const struct restore *restore)
                          "keys that changed during the restore and were left alone: %" PRIu64
                          "; run it again to restore them too",
                          copy->skipped);
+    if (snapshots_find(cli, &restore->request->name)->is_damaged && copy->unchanged > 0)
+        cli_note(cli, "the snapshot is damaged, and unchanged objects were not read: catena admin "
+                      "damaged lists those that have lost data");
     return CLI_OK;
+}
+
+static enum cli_exit run(struct restore *restore, const struct copy_options *options)
+{
+    struct cli *cli = restore->request->cli;
+    enum cli_exit exit = check_losses(restore);
+    if (exit == CLI_OK)
+        exit = check_path(restore);
+    if (exit == CLI_OK && !options->is_dry_run && cli_value(cli, "no-undo") == NULL)
+        exit = create_undo(restore);
+    if (exit == CLI_OK)
+        exit = copy_begin(&restore->copy, cli, options, restore->request->name.typed);
+    if (exit != CLI_OK)
+        return exit;
+    /* Deletions come first, because under a quota the copies may need the space. */
+    if (cli_value(cli, "keep-new") == NULL)
+        run_pass(restore, delete_if_new);
+    if (copy_goes_on(&restore->copy))
+        run_pass(restore, copy_if_different);
+    report_lost(restore);
+    copy_end(&restore->copy);
+    delete_unused_undo(restore);
+    return report(restore);
 }
 
 enum cli_exit snapshot_restore(const struct snapshot_request *request)
@@ -278,21 +409,10 @@ enum cli_exit snapshot_restore(const struct snapshot_request *request)
     const struct copy_options options = {.is_dry_run = preview_is_on(cli)};
     struct restore restore = {
         .request = request,
-        .comparison = {cli->client, request->name.bucket, request->live.bucket, request->name.key},
+        .comparison = {cli->client, request->name.bucket, request->live.bucket, request->name.key,
+                       cli_value(cli, "partial") != NULL},
     };
-    enum cli_exit exit = check_path(&restore);
-    if (exit == CLI_OK && !options.is_dry_run && cli_value(cli, "no-undo") == NULL)
-        exit = create_undo(&restore);
-    if (exit == CLI_OK)
-        exit = copy_begin(&restore.copy, cli, &options, request->name.typed);
-    if (exit != CLI_OK)
-        return exit;
-    /* Deletions come first, because under a quota the copies may need the space. */
-    if (cli_value(cli, "keep-new") == NULL)
-        run_pass(&restore, delete_if_new);
-    if (copy_goes_on(&restore.copy))
-        run_pass(&restore, copy_if_different);
-    copy_end(&restore.copy);
-    delete_unused_undo(&restore);
-    return report(&restore);
+    enum cli_exit exit = run(&restore, &options);
+    free(restore.lost);
+    return exit;
 }

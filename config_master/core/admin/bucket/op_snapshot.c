@@ -11,6 +11,7 @@
 #include "config_master/core/leader/lease.h"
 #include "config_master/core/leader/live.h"
 #include "config_master/core/snapshots/holds.h"
+#include "config_master/core/snapshots/losses.h"
 #include "config_master/core/snapshots/scheduler.h"
 #include "config_master/core/state/apply_snapshots.h"
 
@@ -136,6 +137,7 @@ void cm_reply_add_snapshot(const struct cm_core *core, struct wire_message *mess
 {
     struct wire_map_snapshot *item = cm_message_alloc(message, sizeof *item);
     *item = cm_snapshot_to_wire(snapshot);
+    cm_snapshot_losses_mark(core, item, 1);
     message->u.admin_reply.snapshots = item;
     message->u.admin_reply.snapshots_count = 1;
     message->u.admin_reply.time_ms = core->state->time_ms;
@@ -183,6 +185,7 @@ void cm_op_snapshot_list_ready(struct cm_core *core, struct cm_request *request)
         if (snapshot->state == WIRE_SNAPSHOT_READY)
             items[reply->snapshots_count++] = cm_snapshot_to_wire(snapshot);
     }
+    cm_snapshot_losses_mark(core, items, reply->snapshots_count);
     reply->snapshots = items;
     reply->time_ms = core->state->time_ms;
     cm_scheduler_describe(core, bucket, message);

@@ -426,6 +426,37 @@ START_TEST(a_silent_replica_is_waited_for_until_its_lease_ends_and_then_needs_th
 }
 END_TEST
 
+static struct wire_snapshot_loss losses[2];
+
+static void report_losses(const struct world_node *node, struct wire_heartbeat *beat)
+{
+    beat->snapshot_losses = losses;
+    beat->snapshot_losses_count = node->id == 1 ? ARRAY_COUNT(losses) : 0;
+}
+
+START_TEST(a_damaged_snapshot_is_marked_and_a_notice_while_a_node_reports_it)
+{
+    begin();
+    ck_assert_int_eq(ask(CREATE, "data@a"), ERR_OK);
+    uint64_t id = reply()->value;
+    ck_assert_int_eq(ask(CREATE, "data@b"), ERR_OK);
+    world.on_beat = report_losses;
+    losses[0] = (struct wire_snapshot_loss){state()->buckets[0]->id, id, id};
+    losses[1] = (struct wire_snapshot_loss){state()->buckets[0]->id + 1, 0, UINT64_MAX};
+    take_over();
+    run_day(0);
+    ck_assert_str_eq(listed(), "a b ");
+    ck_assert(reply()->snapshots[0].is_damaged && !reply()->snapshots[1].is_damaged);
+    ck_assert_int_eq(ask(WIRE_ADMIN_STATUS, ""), ERR_OK);
+    ck_assert(says(reply()->notices, "lost data: data@a. ") && reply()->text.length == 0);
+    world.on_beat = NULL;
+    run_day(0);
+    ck_assert_int_eq(ask(WIRE_ADMIN_STATUS, ""), ERR_OK);
+    ck_assert(!says(reply()->notices, "lost data"));
+    end();
+}
+END_TEST
+
 START_TEST(a_snapshot_in_a_gap_is_adopted_once)
 {
     begin();
@@ -635,6 +666,7 @@ SUITE_MAIN("cm_bucket_snapshots", a_snapshot_takes_two_log_entries_and_waits_for
            a_change_is_answered_when_every_replica_has_stored_it,
            a_silent_replica_is_waited_for_until_its_lease_ends_and_then_needs_the_map,
            a_snapshot_in_a_gap_is_adopted_once,
+           a_damaged_snapshot_is_marked_and_a_notice_while_a_node_reports_it,
            a_schedule_takes_one_per_period_and_deletes_only_its_own,
            a_clock_that_was_far_ahead_costs_one_snapshot, a_locked_snapshot_outlasts_its_retention,
            a_failing_schedule_deletes_nothing_backs_off_and_raises_an_alarm,
