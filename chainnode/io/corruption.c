@@ -90,7 +90,7 @@ static struct scrub_replica replica_of(const struct node *node, uint32_t chain, 
         .is_serving = view.role != CN_ROLE_NONE && view.role != CN_ROLE_JOINER,
         .is_joining = view.role == CN_ROLE_JOINER,
         .is_deleted = view.role == CN_ROLE_NONE && !is_on_disk(node, chain),
-        .is_whole = is_in_place && !view.is_damaged && !view.has_bad_chunks,
+        .is_whole = is_in_place && !view.is_damaged && !view.has_bad_chunks && !view.has_lost,
         .repair = view.is_repairing ? WIRE_REPAIR_IN_PLACE
                   : view.has_lost   ? WIRE_REPAIR_LOST
                                     : WIRE_REPAIR_RESYNC,
