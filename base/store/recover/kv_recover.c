@@ -226,6 +226,39 @@ static enum err take_pointer(void *context, const struct value_log_record *recor
     return pointers->batch->bytes < BATCH_BYTES ? ERR_OK : write_pointers(pointers);
 }
 
+/* Its segment was collected, so a lost record had deleted or moved the value. */
+static bool is_dangling(struct kv_recover *recover, const struct value_log *log, unsigned family,
+                        const struct kv_scan *rows)
+{
+    enum kv_values_tag tag = KV_VALUES_PLAIN;
+    struct slice plain;
+    struct value_pointer pointer;
+    struct value_log_count segment;
+    return kv_values_row_decode(rows->value, &tag, &plain, &pointer) == ERR_OK &&
+           tag == KV_VALUES_POINTER &&
+           (!value_log_count_of(log, pointer.segment, &segment) ||
+            pointer.offset >= segment.bytes) &&
+           kv_recover_check(recover, family, rows->key) == ERR_CORRUPT;
+}
+
+static enum err drop_dangling(struct pointers *pointers, const struct value_log *log,
+                              const struct kv_lost_range *range)
+{
+    struct kv_recover *recover = pointers->recover;
+    if (recover->assembly.options.families[range->family].external_min_bytes == 0)
+        return ERR_OK;
+    const struct kv kv = kv_store_interface(recover->store);
+    struct kv_scan rows =
+        kv_scan_begin(&kv, range->family, buf_slice(range->from), buf_slice(range->to));
+    while (kv_scan_next(&rows)) {
+        if (is_dangling(recover, log, range->family, &rows))
+            kv_batch_delete(pointers->batch, range->family, rows.key);
+        if (pointers->batch->bytes >= BATCH_BYTES)
+            rows.err = write_pointers(pointers);
+    }
+    return kv_scan_end(&rows);
+}
+
 /* An external value has its key beside it in the value log, so its record can be made again. */
 static enum err find_pointers(struct kv_recover *recover, const char *values, char *ret_text,
                               size_t text_size)
@@ -236,6 +269,8 @@ static enum err find_pointers(struct kv_recover *recover, const char *values, ch
     struct value_log *log = NULL;
     enum err err =
         value_log_open(&(struct value_log_options){.directory = values}, &log, ret_text, text_size);
+    for (size_t i = 0; i < recover->assembly.losses.range_count && err == ERR_OK; i++)
+        err = drop_dangling(&pointers, log, &recover->assembly.losses.ranges[i]);
     if (err == ERR_OK)
         err = value_log_visit(log, take_pointer, &pointers);
     if (err == ERR_OK && pointers.batch->count > 0)

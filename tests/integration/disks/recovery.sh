@@ -63,7 +63,10 @@ if [ "$2" = alone ]; then
     stop_all
     lose 1 sessions tail
     lose 1 chunks head
-    heals "files of sessions and chunks missing"
+    table=$(tables_of 1 objects | tail -n 1)
+    flip "$table" $(($(stat -c %s "$table") - 4))
+    heals "files of sessions and chunks missing, and a corrupt footer"
+    timeout 60 "$catena" admin scrub --wait >/dev/null || complain "a scrub does not pass the recovered store"
     stop_all
     flip "$work"/node-1/store/journal/*.journal 10
     needs_command "a corrupt WAL"

@@ -1,5 +1,6 @@
 /* A store with a table that cannot be read gives what is left to a new one, which takes its place.
  */
+#include <glob.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -151,6 +152,34 @@ START_TEST(lost_pointers_are_found_in_the_value_log)
 }
 END_TEST
 
+START_TEST(a_lost_deletion_brings_back_no_pointer_to_a_collected_value)
+{
+    char key[16];
+    char pattern[200];
+    glob_t tables;
+    struct kv_store *store = must_open();
+    struct kv_batch *batch = kv_batch_new();
+    for (unsigned i = 0; i < 20; i++)
+        kv_batch_delete(batch, CHUNKS, key_of(i, key));
+    must_write(store, batch, true);
+    collect_all(store);
+    ck_assert_int_eq(kv_store_flush(store, NULL, 0), ERR_OK);
+    ck_assert_uint_eq(kv_store_values(store).segments, 0);
+    kv_store_close(store);
+    text_format(pattern, sizeof pattern, "%s/*.sst", directory);
+    ck_assert_int_eq(glob(pattern, 0, NULL, &tables), 0);
+    ck_assert_int_eq(remove(tables.gl_pathv[tables.gl_pathc - 1]), 0);
+    globfree(&tables);
+    struct kv_rebuild *rebuild = begin();
+    ck_assert_uint_eq(kv_rebuild_losses(rebuild)->ranges[0].family, CHUNKS);
+    ck_assert_int_eq(kv_rebuild_finish(rebuild, text, sizeof text), ERR_OK);
+    ck_assert_int_eq(kv_rebuild_swap(directory, text, sizeof text), ERR_OK);
+    store = must_open();
+    ck_assert_uint_eq(count(store, CHUNKS), 0);
+    kv_store_close(store);
+}
+END_TEST
+
 START_TEST(an_abandoned_one_changes_nothing)
 {
     struct kv_rebuild *rebuild = begin();
@@ -173,6 +202,7 @@ int main(void)
     tcase_add_loop_test(tcase, a_crash_in_the_middle_is_gone_on_from, 0, 4);
     tcase_add_test(tcase, rows_that_cannot_be_read_are_told_and_others_copied);
     tcase_add_test(tcase, lost_pointers_are_found_in_the_value_log);
+    tcase_add_test(tcase, a_lost_deletion_brings_back_no_pointer_to_a_collected_value);
     tcase_add_test(tcase, an_abandoned_one_changes_nothing);
     suite_add_tcase(suite, tcase);
     SRunner *runner = srunner_create(suite);
