@@ -278,10 +278,12 @@ uint32_t store_pair_repairs(const struct store_pair *pair)
 
 /* ---- opening ---- */
 
-/* An older release leaves the stamp of store/ outdated, and all of the copy. */
+/* An older release leaves the stamp of store/ outdated, and all of the copy. Only the identity file
+ * itself tells that none has run. */
 static void read_side(struct store_pair *pair, unsigned index, enum small_file_source identity,
-                      struct reading *reading)
+                      struct reading readings[SIDES])
 {
+    struct reading *reading = &readings[index];
     struct side *side = &pair->sides[index];
     const struct kv_store_options options = options_of(side);
     bool is_copy = index > 0;
@@ -290,6 +292,9 @@ static void read_side(struct store_pair *pair, unsigned index, enum small_file_s
         return;
     if (is_copy && identity == SMALL_FILE_UNCHECKED)
         set_corrupt(reading, "it is outdated, because an older release ran last");
+    else if (is_copy && identity == SMALL_FILE_COPY &&
+             (readings[0].err != ERR_OK || readings[0].writes < reading->writes))
+        set_corrupt(reading, "it may be outdated, because the file identity is damaged too");
     else if ((is_copy || identity == SMALL_FILE_CHECKED) &&
              reading->checksum != reading->image.checksum)
         set_corrupt(reading, "its records do not match their checksum");
@@ -318,6 +323,17 @@ static const char *damage_of(const struct store_pair *pair, const struct reading
     return reading->writes + 1 < pair->writes ? "it lacks some of what was written to it" : NULL;
 }
 
+/* Without a store to start from. A failed disk or a foreign store is no proof of corruption. */
+static enum err refusal_of(const struct reading readings[SIDES])
+{
+    for (unsigned i = 0; i < SIDES; i++) {
+        enum err err = readings[i].err;
+        if (err != ERR_OK && err != ERR_CORRUPT && err != ERR_NOT_FOUND)
+            return err;
+    }
+    return ERR_CORRUPT;
+}
+
 static enum err settle(struct store_pair *pair, struct reading readings[SIDES],
                        enum small_file_source identity, char *ret_text, size_t text_size)
 {
@@ -330,7 +346,7 @@ static enum err settle(struct store_pair *pair, struct reading readings[SIDES],
     if (best == NULL) {
         text_format(ret_text, text_size, "store: %.150s; store.copy: %.150s", readings[0].text,
                     readings[1].text);
-        return ERR_CORRUPT;
+        return refusal_of(readings);
     }
     pair->writes = best->writes;
     pair->image = best->image;
@@ -353,7 +369,7 @@ enum err store_pair_open(const char *directory, enum small_file_source identity,
     struct reading readings[SIDES];
     for (unsigned i = 0; i < SIDES; i++) {
         text_format(pair->sides[i].path, PATH_MAX, "%s/store%s", directory, i > 0 ? ".copy" : "");
-        read_side(pair, i, identity, &readings[i]);
+        read_side(pair, i, identity, readings);
     }
     enum err err = settle(pair, readings, identity, ret_text, text_size);
     for (unsigned i = 0; i < SIDES; i++)

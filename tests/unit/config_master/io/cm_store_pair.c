@@ -235,7 +235,26 @@ START_TEST(the_copy_never_undoes_what_an_older_release_wrote)
     }
     write_as_older_release();
     damage("store", "CURRENT", FAULT_MISSING);
-    ck_assert_int_eq(open_pair(SMALL_FILE_UNCHECKED), ERR_CORRUPT);
+    for (size_t i = 0; i < 2; i++)
+        ck_assert_int_eq(open_pair(sources[i]), ERR_CORRUPT);
+    end();
+}
+END_TEST
+
+START_TEST(a_store_that_fails_for_another_reason_is_not_corrupt)
+{
+    static const struct kv_store_family foreign[] = {{.name = "other"}};
+    struct kv_store *store = NULL;
+    begin();
+    store_pair_close(pair);
+    pair = NULL;
+    damage("store.copy", "CURRENT", FAULT_MISSING);
+    ck_assert_int_eq(rename(path_of("store"), path_of("elsewhere")), 0);
+    const struct kv_store_options options = {
+        .directory = path_of("store"), .families = foreign, .family_count = 1, .create = true};
+    ck_assert_int_eq(kv_store_open(&options, &store, text, sizeof text), ERR_OK);
+    kv_store_close(store);
+    ck_assert_int_eq(open_pair(SMALL_FILE_CHECKED), ERR_NOT_OURS);
     end();
 }
 END_TEST
@@ -243,4 +262,5 @@ END_TEST
 SUITE_MAIN("cm_store_pair", a_start_repairs_any_damaged_file_of_either_store,
            a_scrub_rewrites_both_stores_from_memory, a_cut_log_is_noticed_without_its_witness,
            two_damaged_stores_are_refused_and_kept,
-           the_copy_never_undoes_what_an_older_release_wrote)
+           the_copy_never_undoes_what_an_older_release_wrote,
+           a_store_that_fails_for_another_reason_is_not_corrupt)
