@@ -328,6 +328,9 @@ enum err identity_start(struct identity *identity, uint64_t wall_ms, char *ret_t
     if (is_new)
         identity->disk = uuid_random();
     uint64_t incarnation = is_new && wall_ms > 0 ? wall_ms : identity->incarnation + random_step();
+    /* The copy has missed every start by an older release. */
+    if (identity->source == SMALL_FILE_COPY && wall_ms > incarnation)
+        incarnation = wall_ms;
     enum err err = identity_write(identity, incarnation, ret_text, text_size);
     if (err == ERR_OK)
         identity->incarnation = incarnation;

@@ -219,6 +219,15 @@ START_TEST(no_flipped_bit_changes_the_identity_or_lowers_the_incarnation)
 }
 END_TEST
 
+/* An older release does not update the copy. */
+START_TEST(an_outdated_copy_repeats_no_incarnation)
+{
+    ck_assert_uint_eq(start_once(3, &cluster_a, 1000), 1000);
+    write_file("identity", "damaged after a start with the incarnation 5000");
+    ck_assert_uint_eq(start_once(3, &any, 60000), 60000);
+}
+END_TEST
+
 START_TEST(a_store_without_identity_is_not_a_new_directory)
 {
     char path[200];
@@ -293,6 +302,7 @@ int main(void)
     tcase_add_test(tcase, a_start_that_died_early_leaves_a_usable_directory);
     tcase_add_test(tcase, a_damaged_identity_is_refused);
     tcase_add_test(tcase, no_flipped_bit_changes_the_identity_or_lowers_the_incarnation);
+    tcase_add_test(tcase, an_outdated_copy_repeats_no_incarnation);
     tcase_add_test(tcase, a_store_without_identity_is_not_a_new_directory);
     tcase_add_test(tcase, a_later_format_is_refused);
     tcase_add_test(tcase, a_second_process_is_kept_out_until_the_first_is_dead);
