@@ -307,13 +307,17 @@ static enum err open_inside(struct layout *layout)
         is_link(layout->inside) ? ERR_OK : read_label(layout, layout->inside, "owner", &label);
     if (err != ERR_OK)
         return err;
-    if (!label.is_ours || label.starts > layout->own.starts)
+    /* An older release that dropped the option has removed the label, but not its copy. */
+    (void)join(layout->identity->directory, "values-dir", path);
+    bool was_dropped = access(path, F_OK) != 0 && errno == ENOENT && !is_link(layout->inside) &&
+                       (label.is_ours || has_segments(layout->inside));
+    if (!was_dropped && (!label.is_ours || label.starts > layout->own.starts))
         return REFUSE(
             layout, "the values of %.150s are in another directory: start with --values-dir %.200s",
             layout->identity->directory, layout->own.values_dir);
-    if (has_segments(layout->outside))
+    if (!was_dropped && has_segments(layout->outside))
         return refuse_both(layout);
-    small_file_remove(join(layout->identity->directory, "values-dir", path));
+    small_file_remove(path);
     return ERR_OK;
 }
 

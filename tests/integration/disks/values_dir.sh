@@ -48,6 +48,7 @@ cp -a "$dir" "$work/older"
 serves --values-dir "$disk"
 stop node-1
 rm "$dir/values-dir" # each label has a copy
+does_not_start "start with --values-dir .*disk" 1 "$dir"
 sed -i 's/starts=/starts=9/' "$disk/values/owner"
 serves --values-dir "$disk"
 until_true 10 "the disk has metrics" shows "catena_node_values_disk_size_bytes $((256 << 20))"
@@ -88,6 +89,9 @@ rm "$dir/store/values"
 cp -a "$disk/elsewhere/values" "$dir/store/"
 does_not_start 'finish the move' 1 "$dir"
 rm -r "$disk/elsewhere"
+serves
+stop node-1
+cp "$work/older/values-dir.copy" "$dir/" # as an older release leaves it
 serves
 stop node-1
 serves --values-dir "$work/beside"
