@@ -178,7 +178,23 @@ static enum err compact(struct kv_store *store, const struct kv_table *table)
 }
 
 /* After a compaction has met a corrupt block, RocksDB takes no more writes. So none is begun in a
- * family until all its damaged files are known to be readable. */
+ * family until all its files are known to be readable. Returns why one is not. */
+static enum err obstacle_in(const struct kv_check *check, unsigned family)
+{
+    if ((unreadable_families(check) >> family & 1) != 0)
+        return ERR_CORRUPT;
+    for (size_t i = 0; i < check->tables.count; i++) {
+        const struct item *item = &check->items[i];
+        if (check->tables.items[i].family != family)
+            continue;
+        if (item->state == STATE_UNVERIFIED)
+            return ERR_NOT_READY;
+        if (item->state == STATE_DAMAGED && item->refusal != ERR_OK)
+            return item->refusal;
+    }
+    return ERR_OK;
+}
+
 static void rewrite_tables(struct kv_check *check)
 {
     const struct kv_table *tables = check->tables.items;
@@ -191,13 +207,16 @@ static void rewrite_tables(struct kv_check *check)
         if (item->refusal == ERR_CORRUPT)
             item->state = STATE_UNREADABLE;
     }
-    uint32_t blocked = unreadable_families(check);
+    enum err obstacles[KV_FAMILIES_MAX + 1];
+    for (unsigned family = 0; family < ARRAY_COUNT(obstacles); family++)
+        obstacles[family] = obstacle_in(check, family);
     for (size_t i = 0; i < check->tables.count; i++) {
         struct item *item = &check->items[i];
         if (item->state != STATE_DAMAGED || item->refusal != ERR_OK)
             continue;
-        item->refusal = (blocked >> tables[i].family & 1) != 0 ? ERR_CORRUPT
-                                                               : compact(check->store, &tables[i]);
+        item->refusal = obstacles[tables[i].family];
+        if (item->refusal == ERR_OK)
+            item->refusal = compact(check->store, &tables[i]);
         if (item->refusal == ERR_OK)
             item->state = STATE_REWRITTEN;
         else if (item->refusal == ERR_CORRUPT)

@@ -315,6 +315,34 @@ START_TEST(a_file_that_cannot_be_verified_is_not_intact_until_it_can)
 }
 END_TEST
 
+START_TEST(no_family_is_compacted_while_one_of_its_tables_is_unverified)
+{
+    char older[PATH_MAX];
+    char newer[PATH_MAX];
+    fill(true);
+    (void)find_file("*.sst", older);
+    struct kv_batch *batch = kv_batch_new();
+    for (unsigned i = 0; i < 2 * SMALL; i++)
+        batch_put(batch, i, 1, SMALL_BYTES);
+    must_write(store, batch, true);
+    ck_assert_int_eq(kv_store_flush(store, NULL, 0), ERR_OK);
+    off_t size = find_file("*.sst", newer);
+    flip(newer, size - 3);
+    struct kv_check *check = kv_check_new(store);
+    if (add_fault(older, 20000, ENOMEM)) {
+        struct kv_check_result result = run(check);
+        ck_assert_uint_eq(result.unverified.count, 1);
+        ck_assert_uint_eq(result.damaged.count, 1);
+        ck_assert_uint_eq(result.unreadable_families, 0);
+        fault.inode = 0;
+        kv_check_again(check);
+    }
+    ck_assert_uint_eq(run(check).rewritten.count, 1);
+    kv_check_free(check);
+    finish();
+}
+END_TEST
+
 /* No get meets the block, for all its records are replaced. */
 START_TEST(a_table_that_cannot_be_rewritten_is_reported_until_it_is_gone)
 {
@@ -379,5 +407,6 @@ SUITE_MAIN("kv_check", a_table_that_a_recovery_has_written_is_verified,
            logs_that_have_lost_whole_records_lose_nothing, every_byte_of_a_table_is_verified,
            a_table_that_is_intact_only_in_the_page_cache_is_rewritten_from_there,
            a_file_that_cannot_be_verified_is_not_intact_until_it_can,
+           no_family_is_compacted_while_one_of_its_tables_is_unverified,
            a_table_that_cannot_be_rewritten_is_reported_until_it_is_gone,
            writes_flushes_and_compactions_do_not_look_like_damage)
