@@ -458,7 +458,7 @@ flip() { # FILE...: changes a bit in the middle of each
 
 # R138, R139.
 case_damaged_files() {
-    local small=(d/{volume,host/state,node/identity,master/identity,master/founded}) before command
+    local small=(d/{volume,host/state,node/identity,master/founded}) before command harm
     serve d && store_files && stop server
     before=$(cat d/volume d/host/state && grep -h disk= d/{node,master}/identity)
     say "a flipped bit in each small file, and in the only master's log"
@@ -479,6 +479,8 @@ case_damaged_files() {
     say "missing files"
     rm -r "${small[@]}" d/master/store
     serve d && check_files && stop server
+    say "the master's identity, beside an intact store"
+    for harm in flip rm; do "$harm" d/master/identity && serve d && stop server; done
     is "$before" "$(cat d/volume d/host/state && grep -h disk= d/{node,master}/identity)"
     say "both stores are damaged: one command"
     flip d/master/store{,.copy}/*.log
@@ -487,6 +489,10 @@ case_damaged_files() {
     launch "${command[@]}"
     await ready && check_files && stop server
     must test -e d/master.damaged/store/CURRENT
+    say "a --restore that is left over restores nothing"
+    rm d/master/store{,.copy}/CURRENT
+    for _ in 1 2; do refused 1 'restore is ignored, because it was set before' "${command[@]}"; done
+    must test ! -e d/master.damaged.1
 }
 
 metric() { curl -s "127.0.0.1:$1/metrics" "${@:3}" | grep -xE -- "$2"; } # PORT LINE CURL_OPTION...

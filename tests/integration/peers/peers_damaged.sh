@@ -28,10 +28,11 @@ boot a b c
 ready a b c
 settled a 3
 
-say "a master without an intact store is replaced"
+say "a master without an intact store is replaced, and --restore is ignored while others have one"
 shut_down b
 rm "$work"/b/1/master/store{,.copy}/CURRENT
-boot b
+touch "$work"/b/1/master/{corrupt,restore-offered} # as after a start while the others were away
+CATENA_RESTORE=$work/b/1/master.backup boot b
 await a '.notices | test("replaced a corrupt master")'
 settled a 3
 [ -e "$work/b/1/master.damaged/identity" ] || complain "the old directory is gone"

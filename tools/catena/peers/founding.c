@@ -96,6 +96,17 @@ static enum founding_action decide_with_lost_state(const struct founding_facts *
     return FOUNDING_WAIT;
 }
 
+const struct greeting *founding_find_master(const struct survey *survey, const struct uuid *cluster)
+{
+    for (size_t i = 0; i <= survey->list.count; i++) {
+        const struct greeting *greeting = survey_greeting(survey, i);
+        if (is_member(greeting) && greeting->master_id != 0 &&
+            uuid_equal(&greeting->state.cluster, cluster))
+            return greeting;
+    }
+    return NULL;
+}
+
 /* --restore may have been left among the options, or given to every host. */
 static enum founding_action decide_restore(const struct founding_facts *facts, struct text *why)
 {
@@ -105,16 +116,13 @@ static enum founding_action decide_restore(const struct founding_facts *facts, s
             "--restore needs a data directory of the cluster: use it on a host that still has one");
         return FOUNDING_REFUSE;
     }
-    for (size_t i = 0; i <= facts->survey->list.count; i++) {
-        const struct greeting *greeting = survey_greeting(facts->survey, i);
-        if (is_member(greeting) && greeting->master_id != 0 &&
-            uuid_equal(&greeting->state.cluster, &facts->state->cluster)) {
-            text_append(why,
-                        "--restore: %s still runs a master. If most masters work, leave out "
-                        "--restore; otherwise stop that host and move its master/ directory aside",
-                        greeting->state.name);
-            return FOUNDING_REFUSE;
-        }
+    const struct greeting *other = founding_find_master(facts->survey, &facts->state->cluster);
+    if (other != NULL) {
+        text_append(why,
+                    "--restore: %s still runs a master. If most masters work, leave out "
+                    "--restore; otherwise stop that host and move its master/ directory aside",
+                    other->state.name);
+        return FOUNDING_REFUSE;
     }
     if (!facts->has_listened)
         text_append(why, "a moment, in case another host still runs a master");

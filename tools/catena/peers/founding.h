@@ -37,4 +37,8 @@ enum founding_action founding_decide(const struct founding_facts *facts,
 bool founding_is_second_cluster(const struct host_state *state, const struct survey *survey,
                                 uint16_t port);
 
+/* A host of that cluster that runs a master; NULL: none has answered. */
+const struct greeting *founding_find_master(const struct survey *survey,
+                                            const struct uuid *cluster);
+
 #endif

@@ -148,15 +148,39 @@ bool host_master_is_corrupt(const char *home)
     return master_has(home, "corrupt");
 }
 
+void host_restore_offer(const struct peers_options *options, bool is_master_corrupt)
+{
+    char path[PATH_MAX];
+    text_format(path, sizeof path, "%s/master/restore-offered", options->home);
+    if (!is_master_corrupt)
+        (void)unlink(path);
+    else if (options->restore == NULL && !host_restore_is_offered(options->home))
+        (void)file_write(path, slice_of_text(""));
+}
+
+bool host_restore_is_offered(const char *home)
+{
+    return master_has(home, "restore-offered");
+}
+
 void host_master_advise(const struct peers_options *options, struct text *text)
 {
     text_append(text,
                 "%s/master is corrupt beyond repair. If the cluster has other masters, start "
                 "them: once they have a quorum, this one is replaced automatically. Otherwise "
                 "restore it from its last backup. The objects are kept, but changes to keys, "
-                "buckets and settings after that backup may be lost. Start once with: catena "
-                "server --restore %s/master.backup",
-                options->home, options->home);
+                "buckets and settings after that backup may be lost. ",
+                options->home);
+    if (options->restore != NULL) {
+        text_append(text, "--restore is ignored, because %s",
+                    host_restore_is_offered(options->home)
+                        ? "another host runs a master: to restore, first stop that host and move "
+                          "its master/ directory aside"
+                        : "it was set before the corruption was found: to restore, first start "
+                          "once without it");
+        return;
+    }
+    text_append(text, "Start once with: catena server --restore %s/master.backup", options->home);
     for (size_t i = 0; i < options->disk_count; i++)
         text_append(text, " %s", options->disks[i].directory);
 }

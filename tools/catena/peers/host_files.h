@@ -26,7 +26,11 @@ bool host_master_is_initialized(const char *home);
 
 /* True if the master's last start found that it may have lost part of its log (R139). */
 bool host_master_is_corrupt(const char *home);
-/* For such a master while no other has a quorum: appends what is at stake, and the command. */
+/* Records whether the host has run without --restore since its master became corrupt. Only then is
+ * that option an order, and not left over from an earlier restore. */
+void host_restore_offer(const struct peers_options *options, bool is_master_corrupt);
+bool host_restore_is_offered(const char *home);
+/* For a corrupt master while no other has a quorum: appends what is at stake, and the command. */
 void host_master_advise(const struct peers_options *options, struct text *text);
 /* Renames master/ to master.damaged/, unless a process has it. Deletes nothing. */
 bool host_master_set_aside(const char *home, struct text *why);

@@ -95,6 +95,8 @@ struct peers *peers_open(const struct peers_options *options, struct text *why)
     peers->master_id = host_master_id(options->home);
     peers->is_master_initialized = host_master_is_initialized(options->home);
     peers->is_master_corrupt = host_master_is_corrupt(options->home);
+    peers->wants_restore = options->restore != NULL &&
+                           (!peers->is_master_corrupt || host_restore_is_offered(options->home));
     if (!parse_options(options, &peers->survey.list, &peers->advertised, why) ||
         !host_state_load(options, &peers->state, why) ||
         (options->secret != NULL && !start_greeter(peers, why))) {

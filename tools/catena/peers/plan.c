@@ -124,7 +124,7 @@ static void fill_master(struct peers *peers, struct peers_plan *plan)
         return;
     if (peers->state.phase == HOST_FOUNDING)
         add(peers, master, "--bootstrap", NULL);
-    else if (peers->options->restore != NULL && !peers->has_replaced_master)
+    else if (peers->wants_restore)
         add_restore(peers, plan);
     else
         add(peers, master, "--join", NULL);

@@ -82,6 +82,27 @@ static enum peers_outcome join(struct peers *peers, const struct greeting *membe
     return status == CATENA_OK ? PEERS_OK : PEERS_WAITING;
 }
 
+/* A restore takes the place of a corrupt master, unless another host has one. */
+static enum peers_outcome prepare_restore(struct peers *peers, bool has_listened, struct text *why)
+{
+    if (!peers->wants_restore || !peers->is_master_corrupt)
+        return PEERS_OK;
+    if (founding_find_master(&peers->survey, &peers->state.cluster) != NULL) {
+        peers->wants_restore = false;
+        return PEERS_OK;
+    }
+    if (!has_listened) {
+        text_append(why, "a moment, in case another host still runs a master");
+        return PEERS_WAITING;
+    }
+    if (!host_master_set_aside(peers->options->home, why))
+        return PEERS_FAILED;
+    peers->master_id = 0;
+    peers->is_master_initialized = false;
+    peers->is_master_corrupt = false;
+    return PEERS_OK;
+}
+
 static enum peers_outcome enter_cluster(struct peers *peers, bool has_listened,
                                         struct host_state *next, struct text *why)
 {
@@ -91,7 +112,7 @@ static enum peers_outcome enter_cluster(struct peers *peers, bool has_listened,
         .has_master = peers->is_master_initialized,
         .has_served = peers->options->has_served,
         .has_listened = has_listened,
-        .wants_restore = peers->options->restore != NULL,
+        .wants_restore = peers->wants_restore,
     };
     const struct greeting *member = NULL;
     enum founding_action action = founding_decide(&facts, &member, why);
@@ -129,7 +150,7 @@ static void assign_ids(struct peers *peers, struct host_state *next)
     }
     if (peers->master_id == 0 && peers->is_master_initialized)
         peers->master_id = next->last_master_id; /* the master reports its damaged identity file */
-    if (peers->master_id == 0 && (next->phase == HOST_FOUNDING || options->restore != NULL))
+    if (peers->master_id == 0 && (next->phase == HOST_FOUNDING || peers->wants_restore))
         peers->master_id = next->last_master_id = host_next_id(next->number, next->last_master_id);
     if (next->last_master_id == 0)
         next->last_master_id = peers->master_id;
@@ -163,7 +184,9 @@ enum peers_outcome peers_plan(struct peers *peers, struct peers_plan *plan, stru
         return PEERS_WAITING;
     }
     struct host_state next = peers->state;
-    enum peers_outcome outcome = enter_cluster(peers, has_listened, &next, why);
+    enum peers_outcome outcome = prepare_restore(peers, has_listened, why);
+    if (outcome == PEERS_OK)
+        outcome = enter_cluster(peers, has_listened, &next, why);
     if (outcome != PEERS_OK)
         return outcome;
     bool is_new = uuid_is_zero(&peers->state.cluster);

@@ -164,7 +164,7 @@ static void set_master_aside(struct peers *peers)
     if (host_master_set_aside(peers->options->home, &why)) {
         peers->master_id = 0;
         peers->is_master_initialized = false;
-        peers->has_replaced_master = true;
+        peers->wants_restore = false;
     }
     host_warn(peers, TOPIC_MASTER, "master_not_set_aside", text_cstr(&why));
     text_release(&why);

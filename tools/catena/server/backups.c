@@ -11,6 +11,7 @@
 #include "base/backup.h"
 #include "base/daemon/log.h"
 #include "base/system/file.h"
+#include "tools/catena/peers/host_files.h"
 
 enum { DAILY_BACKUPS_KEPT = 7, NAME_SIZE = 64, QUOTED_SIZE = 512 };
 
@@ -110,8 +111,9 @@ static enum err keep_latest(const char *directory, uint64_t restored_index)
 
 void backups_before_restore(const struct volumes *volumes, const char *restored)
 {
-    if (volume_has_master(&volumes->items[volumes->home])) /* then --restore has no effect */
-        return;
+    const struct volume *home = &volumes->items[volumes->home];
+    if (volume_has_master(home) && !host_restore_is_offered(home->directory))
+        return; /* --restore has no effect */
     uint64_t index = stored_index(restored);
     for (size_t i = 0; i < volumes->count; i++)
         (void)succeeded(volumes->items[i].directory,

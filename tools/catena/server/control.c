@@ -100,6 +100,7 @@ static bool observe_children(struct control *control)
 {
     struct server *server = control->server;
     bool is_master_corrupt = host_master_is_corrupt(control->options.home);
+    host_restore_offer(&control->options, is_master_corrupt);
     server_lock(server);
     if (control->changes != server->changes)
         control->changed_ms = clock_ms();
@@ -416,17 +417,6 @@ static void describe_host(const struct server *server, struct peers_options *opt
                                                 .node_id = volumes->items[i].record.node};
 }
 
-static bool prepare_restore(const struct control *control, struct text *why)
-{
-    const struct peers_options *options = &control->options;
-    if (options->restore == NULL)
-        return true;
-    if (host_master_is_corrupt(options->home) && !host_master_set_aside(options->home, why))
-        return false;
-    backups_before_restore(&control->server->volumes, options->restore);
-    return true;
-}
-
 /* Rounds slow down as the last change of a process recedes. */
 static void pause_between_rounds(const struct control *control)
 {
@@ -453,8 +443,9 @@ void *control_run(void *context)
     text_init(&why);
     text_init(&control.logged_wait);
     describe_host(server, &control.options);
-    if (prepare_restore(&control, &why))
-        control.peers = peers_open(&control.options, &why);
+    if (control.options.restore != NULL)
+        backups_before_restore(&server->volumes, control.options.restore);
+    control.peers = peers_open(&control.options, &why);
     if (control.peers == NULL)
         (void)fail(&control, &why);
     while (observe_children(&control)) {
