@@ -35,14 +35,63 @@ static enum compare_result compare_items(const struct catena_list_item *a,
     return versions_equal(a->version, b->version) ? COMPARE_SAME : COMPARE_UNDECIDED;
 }
 
+/* ---- lost keys ---- */
+
+static bool meets(const struct catena_key_range *range, struct slice first, struct slice last)
+{
+    return slice_compare(slice_of(range->from, range->from_length), last) <= 0 &&
+           (range->to_length == 0 ||
+            slice_compare(first, slice_of(range->to, range->to_length)) < 0);
+}
+
+/* The path is asked for as a prefix, which also selects "a.txt" for "a". */
+static bool selects(const char *path, const struct catena_key_range *range)
+{
+    size_t length = strlen(path);
+    if (length == 0 || path[length - 1] == '/')
+        return true;
+    char *first = cli_format("%s/", path);
+    char *last = cli_format("%s/\xff", path); /* no key has this byte */
+    bool is_selected = meets(range, slice_of_text(path), slice_of_text(path)) ||
+                       meets(range, slice_of_text(first), slice_of_text(last));
+    free(first);
+    free(last);
+    return is_selected;
+}
+
+static enum catena_status list_intact(const struct comparison *comparison, const char *bucket,
+                                      struct slice prefix, struct slice after, uint32_t limit,
+                                      struct catena_list *ret_page)
+{
+    struct catena_key_range *lost = NULL;
+    size_t count = 0;
+    enum catena_status status =
+        catena_snapshot_list_intact(comparison->client, bucket, prefix.data, prefix.length,
+                                    after.data, after.length, limit, ret_page, &lost, &count);
+    for (size_t i = 0; i < count; i++)
+        if (selects(comparison->path, &lost[i]))
+            comparison->on_lost(comparison->lost_context, &lost[i]);
+    free(lost);
+    return status;
+}
+
+enum catena_status compare_find_lost(const struct comparison *comparison)
+{
+    struct catena_list page = {0};
+    enum catena_status status =
+        list_intact(comparison, comparison->old_bucket, slice_of_text(comparison->path),
+                    slice_of("", 0), 1, &page);
+    catena_list_release(&page);
+    return status;
+}
+
 /* ---- merging two listings ---- */
 
 struct cursor {
-    struct catena_client *client;
+    const struct comparison *comparison;
     const char *bucket;
     struct slice prefix;
     bool is_exact; /* only the key that equals the prefix */
-    bool is_partial;
     struct catena_list page;
     size_t at;
 };
@@ -55,6 +104,7 @@ static struct slice key_of(const struct catena_list_item *item)
 /* *ret_item is NULL at the end. */
 static enum catena_status peek(struct cursor *cursor, const struct catena_list_item **ret_item)
 {
+    const struct comparison *comparison = cursor->comparison;
     struct catena_list *page = &cursor->page;
     if (cursor->at == page->count && page->truncated) {
         struct catena_list next = {0};
@@ -63,12 +113,11 @@ static enum catena_status peek(struct cursor *cursor, const struct catena_list_i
         struct slice prefix = cursor->prefix;
         uint32_t limit = cursor->is_exact ? 1 : PAGE_ITEMS;
         enum catena_status status =
-            cursor->is_partial && strchr(cursor->bucket, '@') != NULL
-                ? catena_snapshot_list_intact(cursor->client, cursor->bucket, prefix.data,
-                                              prefix.length, after.data, after.length, limit, &next,
-                                              NULL, NULL)
-                : catena_list_with_meta(cursor->client, cursor->bucket, prefix.data, prefix.length,
-                                        after.data, after.length, NULL, limit, &next);
+            comparison->is_partial && strchr(cursor->bucket, '@') != NULL
+                ? list_intact(comparison, cursor->bucket, prefix, after, limit, &next)
+                : catena_list_with_meta(comparison->client, cursor->bucket, prefix.data,
+                                        prefix.length, after.data, after.length, NULL, limit,
+                                        &next);
         if (status != CATENA_OK)
             return status;
         catena_list_release(page);
@@ -109,11 +158,10 @@ static enum catena_status merge(struct cursor *old, struct cursor *new, compare_
 static enum catena_status walk_prefix(const struct comparison *comparison, const char *prefix,
                                       bool is_exact, compare_visit visit, void *context)
 {
-    struct cursor old = {.client = comparison->client,
+    struct cursor old = {.comparison = comparison,
                          .bucket = comparison->old_bucket,
                          .prefix = slice_of_text(prefix),
                          .is_exact = is_exact,
-                         .is_partial = comparison->is_partial,
                          .page.truncated = true};
     struct cursor new = old;
     new.bucket = comparison->new_bucket;
@@ -135,46 +183,6 @@ enum catena_status compare_walk(const struct comparison *comparison, compare_vis
     char *below = cli_format("%s/", path);
     status = walk_prefix(comparison, below, false, visit, context);
     free(below);
-    return status;
-}
-
-static bool meets(const struct catena_key_range *range, struct slice first, struct slice last)
-{
-    return slice_compare(slice_of(range->from, range->from_length), last) <= 0 &&
-           (range->to_length == 0 ||
-            slice_compare(first, slice_of(range->to, range->to_length)) < 0);
-}
-
-/* The path is asked for as a prefix, which also selects "a.txt" for "a". */
-static bool selects(const char *path, const struct catena_key_range *range)
-{
-    size_t length = strlen(path);
-    if (length == 0 || path[length - 1] == '/')
-        return true;
-    char *first = cli_format("%s/", path);
-    char *last = cli_format("%s/\xff", path); /* no key has this byte */
-    bool is_selected = meets(range, slice_of_text(path), slice_of_text(path)) ||
-                       meets(range, slice_of_text(first), slice_of_text(last));
-    free(first);
-    free(last);
-    return is_selected;
-}
-
-enum catena_status compare_find_lost(const struct comparison *comparison,
-                                     void (*visit)(void *context, const struct catena_key_range *),
-                                     void *context)
-{
-    struct catena_list page = {0};
-    struct catena_key_range *lost = NULL;
-    size_t count = 0;
-    enum catena_status status =
-        catena_snapshot_list_intact(comparison->client, comparison->old_bucket, comparison->path,
-                                    strlen(comparison->path), NULL, 0, 1, &page, &lost, &count);
-    for (size_t i = 0; i < count; i++)
-        if (selects(comparison->path, &lost[i]))
-            visit(context, &lost[i]);
-    catena_list_release(&page);
-    free(lost);
     return status;
 }
 

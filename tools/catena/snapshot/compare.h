@@ -9,8 +9,12 @@ struct comparison {
     const char *old_bucket; /* these two are bucket arguments of the library */
     const char *new_bucket;
     const char *path; /* selects the object of that name and all below it; "" selects all */
-    bool
-        is_partial; /* snapshots are listed without their lost keys, which then seem to be absent */
+    /* Snapshots are listed without their lost keys, which then seem to be absent. */
+    bool is_partial;
+    /* Gets the ranges in which a snapshot may have lost keys that the path selects, with every page
+     * that leaves such keys out. */
+    void (*on_lost)(void *context, const struct catena_key_range *range);
+    void *lost_context;
 };
 
 enum compare_result {
@@ -33,10 +37,8 @@ enum catena_status compare_walk(const struct comparison *comparison, compare_vis
 /* Decides a key that was COMPARE_UNDECIDED, by reading its values if necessary. Any thread. */
 enum catena_status compare_values(const struct comparison *comparison, struct slice key,
                                   bool *ret_is_same);
-/* Visits the ranges in which the old side, a snapshot, may have lost keys that the path selects. */
-enum catena_status compare_find_lost(const struct comparison *comparison,
-                                     void (*visit)(void *context, const struct catena_key_range *),
-                                     void *context);
+/* Calls on_lost for the old side, a snapshot, without a walk. */
+enum catena_status compare_find_lost(const struct comparison *comparison);
 /* Whether the path selects any object on the old side. */
 enum catena_status compare_has_old(const struct comparison *comparison, bool *ret_has_old);
 

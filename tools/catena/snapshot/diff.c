@@ -71,7 +71,10 @@ enum cli_exit snapshot_diff(const struct snapshot_request *request)
     if (exit != CLI_OK)
         return exit;
     struct diff diff = {.cli = cli,
-                        .comparison = {cli->client, name->bucket, other.bucket, name->key, false}};
+                        .comparison = {.client = cli->client,
+                                       .old_bucket = name->bucket,
+                                       .new_bucket = other.bucket,
+                                       .path = name->key}};
     if (cli->is_json) {
         json_begin(&diff.json, stdout);
         json_array(&diff.json, "changes");

@@ -204,9 +204,18 @@ static void run_pass(struct restore *restore, compare_visit visit)
 
 /* ---- before and after ---- */
 
+static bool is_same_range(const struct catena_key_range *a, const struct catena_key_range *b)
+{
+    return slice_equal(slice_of(a->from, a->from_length), slice_of(b->from, b->from_length)) &&
+           slice_equal(slice_of(a->to, a->to_length), slice_of(b->to, b->to_length));
+}
+
 static void add_lost(void *context, const struct catena_key_range *range)
 {
     struct restore *restore = context;
+    for (size_t i = 0; i < restore->lost_count; i++)
+        if (is_same_range(&restore->lost[i], range))
+            return;
     struct catena_key_range *lost = cli_alloc((restore->lost_count + 1) * sizeof *lost);
     if (restore->lost_count > 0)
         memcpy(lost, restore->lost, restore->lost_count * sizeof *lost);
@@ -220,7 +229,7 @@ static enum cli_exit check_losses(struct restore *restore)
 {
     const struct cli *cli = restore->request->cli;
     const struct name *name = &restore->request->name;
-    enum catena_status status = compare_find_lost(&restore->comparison, add_lost, restore);
+    enum catena_status status = compare_find_lost(&restore->comparison);
     if (status != CATENA_OK)
         return cli_status_error(cli, status, NULL, "cannot list %s", name->bucket);
     bool is_damaged =
@@ -410,7 +419,7 @@ enum cli_exit snapshot_restore(const struct snapshot_request *request)
     struct restore restore = {
         .request = request,
         .comparison = {cli->client, request->name.bucket, request->live.bucket, request->name.key,
-                       cli_value(cli, "partial") != NULL},
+                       cli_value(cli, "partial") != NULL, add_lost, &restore},
     };
     enum cli_exit exit = run(&restore, &options);
     free(restore.lost);
