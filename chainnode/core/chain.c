@@ -200,6 +200,7 @@ static void become_member(struct cn_core *core, struct cn_chain *chain, enum cn_
         become_nothing(core, chain);
         return;
     }
+    bool is_prefix = chain->role == CN_ROLE_NONE && !chain->is_complete && chain->content.is_prefix;
     if (chain->role == CN_ROLE_JOINER &&
         (chain->proof.needs_values || chain->lost.has_placeholders))
         cn_proof_want(core, chain); /* the resync has met corruption */
@@ -232,8 +233,8 @@ static void become_member(struct cn_core *core, struct cn_chain *chain, enum cn_
         cn_sessions_end(chain);
     if (err != ERR_OK)
         cn_disk_failed(core, err);
-    else if (gives_up)
-        cn_lost_ranges_restart(core, chain, was_serving);
+    else if (gives_up || (is_prefix && cn_is_restarted_now(chain)))
+        cn_lost_ranges_restart(core, chain, was_serving || is_prefix);
     cn_entries_trim(core, chain);
     chain->mark_due = true; /* both unasked: R9 */
     chain->ack_due = true;

@@ -16,6 +16,7 @@ enum {
     SUM_RELATIVE = 1,
     SUM_PROVISIONAL = 2,
     SUM_LOSS_ACCEPTED = 4,
+    SUM_PREFIX = 8, /* older releases take it for no sum, and count the records again */
 };
 
 /* Beside "c/", where every release looks for chains only. */
@@ -35,7 +36,7 @@ bool cn_sum_row_decode(struct slice value, struct cn_sum_row *ret_row)
         return false;
     const uint8_t *in = value.data + 1;
     uint8_t flags = in[48];
-    if ((flags & ~(SUM_RELATIVE | SUM_PROVISIONAL | SUM_LOSS_ACCEPTED)) != 0)
+    if ((flags & ~(SUM_RELATIVE | SUM_PROVISIONAL | SUM_LOSS_ACCEPTED | SUM_PREFIX)) != 0)
         return false;
     *ret_row = (struct cn_sum_row){
         .at = {.epoch = bytes_get_u64(in), .lsn = bytes_get_u64(in + 8)},
@@ -46,6 +47,7 @@ bool cn_sum_row_decode(struct slice value, struct cn_sum_row *ret_row)
         .is_relative = (flags & SUM_RELATIVE) != 0,
         .is_provisional = (flags & SUM_PROVISIONAL) != 0,
         .is_loss_accepted = (flags & SUM_LOSS_ACCEPTED) != 0,
+        .is_prefix = (flags & SUM_PREFIX) != 0,
         .counts = has_counts ? bytes_get_u64(in + 49) : 0,
         .pruned = has_pruned ? bytes_get_u32(in + 57) : 0,
     };
@@ -71,7 +73,8 @@ void cn_sum_row_put(struct kv_batch *batch, uint32_t chain, const struct cn_sum_
     bytes_put_u64(value + 41, row->sum.low);
     value[49] = (uint8_t)((row->is_relative ? SUM_RELATIVE : 0) |
                           (row->is_provisional ? SUM_PROVISIONAL : 0) |
-                          (row->is_loss_accepted ? SUM_LOSS_ACCEPTED : 0));
+                          (row->is_loss_accepted ? SUM_LOSS_ACCEPTED : 0) |
+                          (row->is_prefix ? SUM_PREFIX : 0));
     bytes_put_u64(value + SUM_BYTES, row->counts);
     bytes_put_u32(value + SUM_COUNTS_BYTES, row->pruned);
     struct cn_key key = cn_key_sum(chain);

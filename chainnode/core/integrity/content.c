@@ -146,7 +146,8 @@ enum err cn_content_load(struct cn_core *core, struct cn_chain *chain,
         chain->content = (struct cn_content){.sum = row.sum,
                                              .is_relative = row.is_relative,
                                              .is_provisional = row.is_provisional,
-                                             .is_loss_accepted = row.is_loss_accepted};
+                                             .is_loss_accepted = row.is_loss_accepted,
+                                             .is_prefix = row.is_prefix};
     return ERR_OK;
 }
 

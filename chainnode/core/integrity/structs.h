@@ -13,6 +13,7 @@ struct cn_content {
     bool is_relative;      /* of the changes since a beginning that was never counted */
     bool is_provisional;   /* counted here, and no neighbour has had the same */
     bool is_loss_accepted; /* lost records are given up; the rest is not counted yet (R64) */
+    bool is_prefix;        /* as loaded (struct cn_sum_row); it is never stored again */
     uint64_t copied_lsn; /* rows may be newer than the entries up to here: they were copied (R25) */
 };
 

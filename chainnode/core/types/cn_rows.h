@@ -133,8 +133,9 @@ struct cn_sum_row {
     bool is_relative;      /* of the changes since a beginning that nobody has counted yet */
     bool is_provisional;   /* counted here, and no neighbour has had the same */
     bool is_loss_accepted; /* an operator has given up the records that this copy lacks (R64) */
-    uint64_t counts;       /* 0, or what the rows below have to name */
-    uint32_t pruned;       /* splits after which no row of another chain's keys is left (R50) */
+    bool is_prefix;  /* a recovery found all writes up to `at`; later ones may be lost (R136) */
+    uint64_t counts; /* 0, or what the rows below have to name */
+    uint32_t pruned; /* splits after which no row of another chain's keys is left (R50) */
 };
 
 /* How many objects a bucket has in the rows here (R46), and how large they are. No row: none. */

@@ -296,10 +296,10 @@ void cn_recv_give_up(struct cn_core *core, const struct cn_event *event)
                              "catena admin damaged");
 }
 
-void cn_lost_ranges_restart(struct cn_core *core, struct cn_chain *chain, bool has_served)
+void cn_lost_ranges_restart(struct cn_core *core, struct cn_chain *chain, bool knows_its_gaps)
 {
     const struct cn_lost_records *lost = &chain->lost;
-    bool is_explained = has_served && !cn_losses_are_unbounded(chain) &&
+    bool is_explained = knows_its_gaps && !cn_losses_are_unbounded(chain) &&
                         (lost->is_bounded || !chain->proof.is_rotten);
     if (core->features < FEATURES_LOSSES || (!is_explained && !cn_losses_are_open(chain)))
         return;

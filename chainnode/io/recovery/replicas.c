@@ -21,6 +21,7 @@ struct replica {
     struct cn_state_row state;
     struct cn_gaps gaps; /* the lost ranges, cut to these keys */
     bool is_blind;       /* one of a summed family is */
+    bool is_confirmed;   /* its objects are those of its checksum */
     struct kv_batch *batch;
 };
 
@@ -271,6 +272,9 @@ static enum err trim_log(struct replica *replica, const struct log *log)
  * lacks, and counts the rest (R64). */
 static enum err mark_incomplete(struct replica *replica, const struct log *log)
 {
+    bool is_prefix = replica->is_confirmed && replica->state.is_complete &&
+                     !replica->state.is_syncing &&
+                     origin_compare(log->base, replica->state.committed) == 0;
     struct cn_sum_row before = {0};
     struct buf *record;
     enum err err = get_meta(replica, cn_key_sum(replica->chain), &record);
@@ -289,6 +293,7 @@ static enum err mark_incomplete(struct replica *replica, const struct log *log)
                                         .epoch = replica->state.epoch,
                                         .is_relative = true,
                                         .is_loss_accepted = true,
+                                        .is_prefix = is_prefix,
                                         .pruned = before.pruned});
     return err;
 }
@@ -339,7 +344,7 @@ static enum err judge(struct replica *replica, const struct log *log, bool *ret_
     enum err err = ERR_OK;
     *ret_may_lack_writes = is_unbounded(losses) || may_lack_entries(replica, log) ||
                            (has_gap(replica, CN_FAMILY_SESSIONS) && log->last.lsn > log->base.lsn);
-    if (!*ret_may_lack_writes && (losses->is_guess || has_summed_gap(replica)))
+    if (*ret_may_lack_writes || losses->is_guess || has_summed_gap(replica))
         err = compare_sum(replica, &verdict);
     if (verdict == VERDICT_CONFIRMED)
         forget_summed_gaps(replica);
@@ -347,6 +352,7 @@ static enum err judge(struct replica *replica, const struct log *log, bool *ret_
         *ret_may_lack_writes = true;
     if (err == ERR_OK && !*ret_may_lack_writes)
         err = keeps_outdated(replica, ret_may_lack_writes);
+    replica->is_confirmed = verdict == VERDICT_CONFIRMED;
     return err;
 }
 

@@ -229,8 +229,8 @@ static void explain_incomplete(const struct cm_core *core, const struct plan_row
     trouble->next = slice_of_text("they may lack acknowledged writes, so it waits for you");
     trouble->advice = cm_message_format(
         message,
-        "to serve what is left, run catena admin chain-restart-from %s %u --yes. Lost writes "
-        "are then undone: old or deleted objects may return",
+        "to serve what is left, run catena admin chain-restart-from %s %u --yes. Old or deleted "
+        "objects may then return, and snapshots may be lost",
         chains, node);
 }
 

@@ -67,9 +67,14 @@ if [ "$2" = alone ]; then
     flip "$table" $(($(stat -c %s "$table") - 4))
     heals "files of sessions and chunks missing, and a corrupt footer"
     timeout 60 "$catena" admin scrub --wait >/dev/null || complain "a scrub does not pass the recovered store"
+    "$catena" snapshot create data before >/dev/null || die "snapshot create"
+    cp -r "$work/in" "$work/before"
+    put small-1 700
     stop_all
     flip "$work"/node-1/store/journal/*.journal 10
     needs_command "a corrupt WAL"
+    { "$catena" cp -r --quiet catena:data@before/in "$work/kept" && diff -r "$work/before" "$work/kept"; } ||
+        complain "a snapshot that the checksums confirm is not whole"
     stop_all
     tables_of 1 meta | xargs rm
     needs_command "the states of all replicas missing"

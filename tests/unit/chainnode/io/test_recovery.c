@@ -238,6 +238,26 @@ START_TEST(a_damaged_wal_leaves_no_replica_complete)
 }
 END_TEST
 
+static bool is_prefix(uint32_t chain)
+{
+    struct cn_state_row state = state_of(chain);
+    struct cn_sum_row sum;
+    ck_assert_int_eq(cn_sum_row_get(&kv, chain, &state, &sum), ERR_OK);
+    return sum.is_prefix;
+}
+
+START_TEST(an_incomplete_replica_is_a_prefix_only_if_its_checksum_confirms_it)
+{
+    set_up();
+    lose("objects", 2);
+    corrupt(".journal");
+    recover(REBUILD_ANYWAY);
+    ck_assert(!is_prefix(0));
+    ck_assert(is_prefix(1));
+    tear_down();
+}
+END_TEST
+
 START_TEST(records_whose_entry_in_meta_is_lost_get_a_new_one)
 {
     set_up();
@@ -277,5 +297,6 @@ SUITE_MAIN("recovery", a_guessed_list_of_files_counts_as_far_as_the_checksums_co
            a_missing_file_is_a_gap_unless_older_records_lie_under_it,
            a_missing_file_whose_records_were_all_replaced_costs_nothing,
            a_damaged_wal_leaves_no_replica_complete,
+           an_incomplete_replica_is_a_prefix_only_if_its_checksum_confirms_it,
            records_whose_entry_in_meta_is_lost_get_a_new_one,
            all_sessions_of_a_replica_expire_if_some_are_lost)
