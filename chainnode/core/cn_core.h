@@ -279,6 +279,7 @@ struct cn_chain_view {
     bool has_bad_chunks; /* some are known to be corrupt, and not repaired yet (R59) */
     bool is_repairing;   /* corrupt chunks or records are being fetched from other nodes */
     bool has_lost;       /* no running node has an intact copy of a corrupt chunk or record */
+    bool has_open_loss;  /* its checksum does not show that: the chain has declared it (R144) */
     bool is_giving_up;   /* an operator has given up its lost records; not verified since (R64) */
     bool is_restorable;  /* other nodes have the records that a rewrite of the store drops (R60) */
     bool is_tainted; /* an update has replaced a corrupt record, so the sum can verify no repair */

@@ -46,6 +46,7 @@ bool cn_core_view(const struct cn_core *core, uint32_t id, struct cn_chain_view 
     const struct cn_chain *chain = cn_chain_get(core, id);
     if (chain == NULL)
         return false;
+    bool has_open_loss = cn_is_serving(chain) && cn_losses_are_open(chain);
     *ret_view = (struct cn_chain_view){
         .role = chain->role,
         .epoch = chain->epoch,
@@ -63,8 +64,8 @@ bool cn_core_view(const struct cn_core *core, uint32_t id, struct cn_chain_view 
         .is_others = is_others(core, chain),
         .has_bad_chunks = chain->bad.count > 0 || chain->bad.is_overflowed,
         .is_repairing = chain->bad.count > chain->bad.lost || is_repairing_records(chain),
-        .has_lost = chain->bad.lost > 0 || chain->lost.is_lost ||
-                    (cn_is_serving(chain) && cn_losses_are_open(chain)),
+        .has_lost = chain->bad.lost > 0 || chain->lost.is_lost || has_open_loss,
+        .has_open_loss = has_open_loss,
         .is_giving_up = chain->content.is_loss_accepted || chain->lost.was_given_up,
         .is_restorable = chain->lost.is_restorable,
         .is_tainted = chain->lost.is_tainted,

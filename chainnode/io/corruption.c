@@ -67,10 +67,15 @@ void corruption_step(struct node *node)
         step_read(node, &reads[i]);
 }
 
-void corruption_note_given_up(struct node *node, uint32_t chain)
+void corruption_judge(struct node *node, const struct verifier_done *done)
 {
-    if (view_of(node, chain).is_giving_up)
-        verifier_damage_given_up(node->verifier, chain);
+    struct cn_chain_view view = view_of(node, done->chain);
+    if (view.is_giving_up)
+        verifier_damage_given_up(node->verifier, done->chain);
+    if (view.has_open_loss && done->err == ERR_OK && cn_verified_is_whole(done->verified))
+        verifier_damage_known(node->verifier, done->chain, "records are lost");
+    else
+        verifier_judge(node->verifier, done, view.role != CN_ROLE_NONE);
 }
 
 static bool is_on_disk(const struct node *node, uint32_t chain)

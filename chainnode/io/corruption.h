@@ -11,6 +11,7 @@
 #include "wire/messages.h"
 
 struct node;
+struct verifier_done;
 
 enum { CORRUPTION_QUEUE = 64 };
 
@@ -30,9 +31,9 @@ void corruption_init(struct corruption *corruption);
 bool corruption_post(struct node *node, uint64_t conn, const struct wire_chunk_get *get);
 /* The rest is for the thread that has the turn. Steps the core with what was posted. */
 void corruption_step(struct node *node);
-/* Marks the chain's damage if its records were given up. Call it before the result of a scan is
- * judged: a good result closes the damage, and the core then forgets that it was given up. */
-void corruption_note_given_up(struct node *node, uint32_t chain);
+/* Opens or closes a chain's damage by the result of a scan. Call it before the core gets that
+ * result, because the core then forgets that records were given up. */
+void corruption_judge(struct node *node, const struct verifier_done *done);
 /* Brings the damage that status shows up to date with the core. */
 void corruption_report(struct node *node);
 

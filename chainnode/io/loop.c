@@ -109,12 +109,6 @@ static void step_space(struct node *node)
     node_step(node, &event);
 }
 
-static enum cn_role role_in(const struct node *node, uint32_t chain)
-{
-    struct cn_chain_view view;
-    return cn_core_view(node->core, chain, &view) ? view.role : CN_ROLE_NONE;
-}
-
 /* The store has a bad table, and other nodes have what it damages: ends the loop. */
 static void node_rebuild(struct node *node)
 {
@@ -181,8 +175,7 @@ static void step_verified(struct node *node)
     struct verifier_done done;
     verifier_stored(node->verifier, node->batches_stored);
     while (verifier_take(node->verifier, &done)) {
-        corruption_note_given_up(node, done.chain);
-        verifier_judge(node->verifier, &done, role_in(node, done.chain) != CN_ROLE_NONE);
+        corruption_judge(node, &done);
         if (done.verified != NULL) {
             node->counters.sums_compared++;
             node->counters.sums_wrong += cn_verified_is_whole(done.verified) ? 0 : 1;

@@ -312,6 +312,7 @@ give_up() {
     exits 0 put "$work/in/120" other/120
     exits 0 ls other
     exits 9 status --check
+    exits 8 admin scrub --wait
     exits 3 admin give-up 1 --yes
     exits 2 admin give-up 0
     says 'LOST .* after data/in/11'

@@ -33,6 +33,7 @@ needs_command() { # WHAT
     start_all
     until_true 30 "status offers the command" offered
     ! "$catena" get --timeout 1 data/in/small-1 "$work/got" 2>/dev/null || complain "$1: served before the command"
+    grep -q 'chains that are down' <<<"$("$catena" admin damaged 2>&1)" || complain "$1: admin damaged gives an all-clear"
     "$catena" admin chain-restart-from all 1 --yes >/dev/null || die "chain-restart-from"
     healthy
     is_same >/dev/null || die "$1: the objects are not what went in"

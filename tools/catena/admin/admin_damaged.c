@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "tools/catena/admin/scrub_view.h"
 #include "tools/catena/common/name.h"
 #include "tools/catena/common/progress.h"
 #include "tools/shared/cluster_view.h"
@@ -233,6 +234,8 @@ static enum cli_exit report(const struct cli *cli, const struct catena_damaged_l
     for (size_t i = 0; i < list->lost_key_count && !cli->is_json; i++)
         print_key(&list->lost_keys[i]);
     (void)fflush(stdout);
+    if (!cli->is_json)
+        view_warn_of_chains_down(cli, cluster);
     if (out_of_service > 0 && !cli->is_json)
         cli_note(cli,
                  "corrupt replicas that are out of service and not listed here: %zu; catena status "

@@ -246,6 +246,7 @@ static enum cli_exit report(const struct waiting *waiting)
     if (exit != CLI_OK || !waiting->cli->is_quiet)
         view_print_scrubs(waiting->cluster);
     (void)fflush(stdout);
+    view_warn_of_chains_down(waiting->cli, waiting->cluster);
     if (exit == CLI_NO_SPACE)
         return cli_error(waiting->cli, exit,
                          "admin scrub: the disk of node %" PRIu32

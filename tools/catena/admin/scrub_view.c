@@ -36,8 +36,8 @@ static const char *view_repair_text(enum view_repair repair, const struct catena
         return "NOT REPAIRED: run catena admin recover, which also uses the other nodes' copies, "
                "then catena admin discard";
     case VIEW_ALONE:
-        return "NOT REPAIRED: this is the chain's only replica; bring another back, or save what "
-               "can be read (catena cp -r) and put or delete the rest";
+        return "NOT REPAIRED: this is the chain's only replica; bring another back, or see "
+               "catena admin damaged";
     }
     return "";
 }
@@ -108,4 +108,11 @@ void view_print_scrubs(const struct catena_cluster *cluster)
         print_one(cluster, &cluster->scrubs[i]);
         print_fragments(&cluster->fragment_scrubs[i]);
     }
+}
+
+void view_warn_of_chains_down(const struct cli *cli, const struct catena_cluster *cluster)
+{
+    size_t down = view_health(cluster).chains_down;
+    if (down > 0)
+        cli_warn(cli, "chains that are down, and may have lost data: %zu; see catena status", down);
 }

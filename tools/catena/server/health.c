@@ -41,7 +41,8 @@ const char *health_serving(const struct catena_cluster *view)
         return "the feature level to be enabled";
     if (view->stop == CATENA_STOP_DONE)
         return "the end of the planned stop (catena admin start)";
-    return health.chains_down == view->chain_count ? "the chains to serve" : NULL;
+    return health.chains_down == view->chain_count ? "the chains to serve (see catena status)"
+                                                   : NULL;
 }
 
 static bool waits_for_host(const struct catena_cluster *view, const struct catena_chain *chain,
