@@ -393,21 +393,22 @@ void salvage_replica_verify(struct salvage_replica *replica, const struct uuid *
     struct cn_sum_row sum = {0};
     bool has_sum = cn_sum_row_get(&store->kv, replica->number, &replica->row, &sum) == ERR_OK &&
                    !sum.is_relative;
-    bool is_confirmed = matches_checksum(replica, &sum, cluster) && has_sum;
-    bool is_sound = is_confirmed;
-    if (!is_confirmed) { /* it is trusted only if damage at known places explains that */
+    bool matches = matches_checksum(replica, &sum, cluster) && has_sum;
+    bool is_sound = matches && !uuid_is_zero(cluster);
+    if (!is_sound) { /* damage counts, and must be at known places and explain a mismatch */
         struct cn_key first = cn_key_chain(replica->number);
         struct cn_key end = cn_key_chain(replica->number + 1);
         bool has_list = false;
         add_gaps(replica, &store->lost, &replica->unreadable);
         is_sound =
             read_lacking(replica, &has_list) && !store->has_lost_writes && !store->may_lack_files &&
-            (!has_sum || has_list || replica->unreadable.count > 0 ||
+            (matches || !has_sum || has_list || replica->unreadable.count > 0 ||
              cn_gaps_meet(&store->lost, CN_FAMILY_MULTI, cn_key_slice(&first), cn_key_slice(&end)));
     }
     replica->is_trusted = is_sound && replica->row.is_complete && !replica->row.is_syncing;
     if (!read_losses(replica))
         replica->is_trusted = false;
+    replica->is_confirmed = replica->is_trusted && matches;
 }
 
 void salvage_replica_locate(struct salvage_replica *replica, const struct uuid *cluster)

@@ -20,6 +20,7 @@ struct salvage_replica {
     bool is_verified;
     struct origin newest;      /* the highest version of its records */
     bool is_trusted;           /* its records are right, except in the two lists that follow */
+    bool is_confirmed;         /* it is trusted, and its records match its checksum */
     struct cn_gaps unreadable; /* records may be missing or outdated */
     struct cn_gaps lacking;    /* records may be missing: the node or its chain had lost them */
 
@@ -43,7 +44,7 @@ void salvage_replicas_free(struct map *by_chain);
 void salvage_replica_open(struct salvage_replica *replica);
 void salvage_replica_close(struct salvage_replica *replica);
 /* Of an open replica, once: compares its records with its checksum (R38). `cluster` is zero if it
- * is not known; then only their number is compared. */
+ * is not known; then only their number is compared, which disproves no damage. */
 void salvage_replica_verify(struct salvage_replica *replica, const struct uuid *cluster);
 /* The same if its state record is missing or may be outdated. Its newest record then raises its
  * position. */

@@ -127,6 +127,37 @@ static void emit_in_snapshots(struct walk *walk, struct salvage_object *object,
             emit(walk, object, kind, snapshot->name);
 }
 
+static bool stop_at_first(void *context, struct slice key, const struct salvage_answer *answer)
+{
+    (void)context;
+    (void)key;
+    (void)answer;
+    return false;
+}
+
+/* Whether the snapshot may show the lost record of this key: no kept one has outlasted its cut. */
+static bool may_show_lost(struct walk *walk, const struct salvage_snapshot *snapshot,
+                          const struct cn_key *key)
+{
+    if (!walk->visitor->wants_snapshots || origin_is_none(snapshot->cut))
+        return false;
+    struct origin after = {snapshot->cut.epoch, snapshot->cut.lsn + 1};
+    struct cn_key from = cn_key_kept(cn_key_slice(key), after);
+    struct cn_key to = cn_key_kept(cn_key_slice(key), CN_ENDED_LAST);
+    return salvage_view_walk(&walk->view, &from, &to, stop_at_first, NULL);
+}
+
+static void emit_stand_in(struct walk *walk, struct salvage_object *object,
+                          const struct cn_key *key)
+{
+    emit(walk, object, SALVAGE_CURRENT, NULL);
+    const struct salvage_snapshot *snapshot = bucket_of(walk, object->bucket_id)->snapshots;
+    for (; snapshot != NULL; snapshot = snapshot->next)
+        if (origin_compare(made_of(&object->state), snapshot->cut) <= 0 &&
+            may_show_lost(walk, snapshot, key))
+            emit(walk, object, SALVAGE_CURRENT, snapshot->name);
+}
+
 /* At the first version of a key. If the key's own record is lost, its newest version stands in. */
 static void enter_versions(struct walk *walk, const struct cn_object_key *name)
 {
@@ -145,7 +176,7 @@ static void enter_versions(struct walk *walk, const struct cn_object_key *name)
         walk->shown = made_of(&object.state);
         object.record_key = cn_key_slice(&key);
         if (is_lost)
-            emit(walk, &object, SALVAGE_CURRENT, NULL);
+            emit_stand_in(walk, &object, &key);
         cn_object_state_release(&object.state);
     }
     buf_unref(shown.record);
@@ -393,9 +424,14 @@ static void report_name(struct walk *walk, const struct cn_object_key *name)
     if (answer.record == NULL && !answer.is_certain)
         answer.record = salvage_view_newest(view, name->bucket, name->name).record;
     if (answer.record == NULL && !answer.is_certain &&
-        salvage_chain_of(view->cluster, name->bucket, name->name, view->chain) == view->chain)
-        walk->visitor->lost(walk->visitor->context, bucket_of(walk, name->bucket)->name,
-                            name->name);
+        salvage_chain_of(view->cluster, name->bucket, name->name, view->chain) == view->chain) {
+        const struct salvage_visitor *visitor = walk->visitor;
+        const struct salvage_bucket *bucket = bucket_of(walk, name->bucket);
+        visitor->lost(visitor->context, bucket->name, NULL, name->name);
+        for (const struct salvage_snapshot *at = bucket->snapshots; at != NULL; at = at->next)
+            if (may_show_lost(walk, at, &key))
+                visitor->lost(visitor->context, bucket->name, at->name, name->name);
+    }
     buf_unref(answer.record);
 }
 

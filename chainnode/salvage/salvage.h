@@ -16,8 +16,8 @@ struct salvage_visitor {
     bool (*object)(void *context, struct salvage_object *object);
     /* The key may have been changed in a way that no store shows. */
     void (*doubt)(void *context, const char *bucket, struct slice key, const char *reason);
-    /* The key had a record, which no store has. */
-    void (*lost)(void *context, const char *bucket, struct slice key);
+    /* The key had a record, which no store has. `snapshot` is NULL, or one that may show it. */
+    void (*lost)(void *context, const char *bucket, const char *snapshot, struct slice key);
     void (*gap)(void *context, const struct salvage_gap *gap);
 };
 

@@ -87,18 +87,38 @@ static void mark_equals(struct salvage_view *view)
 }
 
 /* Members come first because a former head may have entries that the chain has dropped. */
-static int compare_ranks(const void *left, const void *right)
+static int compare_standing(const struct salvage_rank *a, const struct salvage_rank *b)
 {
-    const struct salvage_rank *a = left;
-    const struct salvage_rank *b = right;
     int order = salvage_replica_is_set_aside(a->replica) - salvage_replica_is_set_aside(b->replica);
     if (order == 0)
         order = b->has_keys - a->has_keys;
     if (order == 0)
         order = b->is_current - a->is_current;
-    if (order == 0)
-        order = origin_compare(b->replica->position, a->replica->position);
+    return order != 0 ? order : origin_compare(b->replica->position, a->replica->position);
+}
+
+static int compare_ranks(const void *left, const void *right)
+{
+    const struct salvage_rank *a = left;
+    const struct salvage_rank *b = right;
+    int order = compare_standing(a, b);
     return order != 0 ? order : (int)(a->replica->store - b->replica->store);
+}
+
+/* Verifies the replica at `rank`. A confirmed one of the same standing takes its place: known
+ * damage explains a wrong checksum, but need not be all that is wrong. */
+static void prefer_confirmed(struct salvage_view *view, struct salvage_rank *rank)
+{
+    const struct salvage_rank *end = view->ranks + view->count;
+    for (struct salvage_rank *at = rank; at < end && compare_standing(rank, at) == 0; at++) {
+        salvage_replica_verify(at->replica, &view->cluster->id);
+        if (at->replica->is_confirmed) {
+            struct salvage_rank confirmed = *at;
+            *at = *rank;
+            *rank = confirmed;
+            return;
+        }
+    }
 }
 
 void salvage_view_open(struct salvage_view *view, struct salvage_cluster *cluster, uint32_t chain)
@@ -117,10 +137,10 @@ void salvage_view_open(struct salvage_view *view, struct salvage_cluster *cluste
         qsort(view->ranks, view->count, sizeof *view->ranks, compare_ranks);
     for (bool is_decided = false; !is_decided && view->consulted < view->count; view->consulted++) {
         struct salvage_rank *rank = &view->ranks[view->consulted];
-        struct salvage_replica *replica = rank->replica;
-        if (salvage_replica_is_set_aside(replica))
+        if (salvage_replica_is_set_aside(rank->replica))
             break;
-        salvage_replica_verify(replica, &cluster->id);
+        prefer_confirmed(view, rank);
+        const struct salvage_replica *replica = rank->replica;
         is_decided = rank->has_keys && replica->is_trusted && replica->unreadable.count == 0 &&
                      replica->lacking.count == 0;
     }

@@ -1,8 +1,9 @@
 /* One chain as its replicas show it together (D162).
  *
- * The replicas are ranked: first the members of the chain's newest configuration, then by position.
- * For each key the first replica that knows decides, also that the key is absent. A replica before
- * it counts only with a record that is newer than all that the deciding one has. */
+ * The replicas are ranked: first the members of the chain's newest configuration, then by position,
+ * then those that their checksum confirms. For each key the first replica that knows decides, also
+ * that the key is absent. A replica before it counts only with a record that is newer than all that
+ * the deciding one has. */
 #ifndef CATENA_CHAINNODE_SALVAGE_VIEW_H
 #define CATENA_CHAINNODE_SALVAGE_VIEW_H
 

@@ -128,6 +128,33 @@ START_TEST(a_record_that_vanished_unnoticed_is_found_by_the_checksum)
 }
 END_TEST
 
+START_TEST(a_confirmed_replica_outranks_a_damaged_one_at_its_position)
+{
+    put("a", "1");
+    put("b", "1");
+    settle();
+    lose_named_record(1, "a");
+    lose_record(1, "b");
+    ck_assert_str_eq(salvaged("12"), "a=1 b=1");
+    ck_assert_str_eq(salvaged("21"), "a=1 b=1");
+}
+END_TEST
+
+START_TEST(the_right_number_of_records_does_not_disprove_known_damage)
+{
+    put("a", "1");
+    put("b", "1");
+    settle();
+    cluster_id = (struct uuid){0};
+    ck_assert_str_eq(salvaged("1"), "a=1 b=1");
+    lose_range(1, "a", "b");
+    ck_assert_str_eq(salvaged("1"), "a=1? b=1 ~0[a,b]");
+    ck_assert_str_eq(salvaged("12"), "a=1 b=1");
+    damage[2].may_lack_files = true;
+    ck_assert_str_eq(salvaged("2"), "a=1? b=1? ~0");
+}
+END_TEST
+
 START_TEST(a_failed_read_is_no_deletion)
 {
     put("a", "1");
@@ -288,6 +315,36 @@ START_TEST(the_newest_version_stands_in_for_the_lost_record_of_its_key)
 }
 END_TEST
 
+START_TEST(a_lost_key_is_missing_in_the_snapshots_that_may_show_it)
+{
+    put("a", "1");
+    put("b", "1");
+    take_snapshot();
+    put("b", "2");
+    settle();
+    lose_named_record(1, "a");
+    lose_named_record(1, "b");
+    ck_assert_str_eq(salvaged("1"), "a! b! daily:a! daily:b=1");
+}
+END_TEST
+
+START_TEST(the_newest_version_stands_in_for_snapshots_too)
+{
+    world->versioning = WIRE_VERSIONING_ON;
+    push_map();
+    put("a", "1");
+    put("b", "1");
+    take_snapshot();
+    put("b", "2");
+    put("c", "1");
+    settle();
+    lose_named_record(1, "a");
+    lose_named_record(1, "b");
+    lose_named_record(1, "c");
+    ck_assert_str_eq(salvaged("1"), "a=1? b=2? c=1? daily:a=1? daily:b=1 old:b=1");
+}
+END_TEST
+
 START_TEST(deleted_snapshots_stay_away_and_a_lost_cut_is_reported)
 {
     put("a", "1");
@@ -363,6 +420,8 @@ int main(void)
         a_stale_replica_fills_only_the_lost_range,
         ranges_that_members_have_lost_in_different_places_cost_nothing,
         a_record_that_vanished_unnoticed_is_found_by_the_checksum,
+        a_confirmed_replica_outranks_a_damaged_one_at_its_position,
+        the_right_number_of_records_does_not_disprove_known_damage,
         a_failed_read_is_no_deletion,
         the_gaps_that_a_node_has_recorded_prove_no_deletion,
         a_damaged_wal_casts_doubt_unless_another_member_is_intact,
@@ -372,6 +431,8 @@ int main(void)
         what_a_former_head_never_forwarded_does_not_count,
         a_joiner_proves_no_deletion,
         the_newest_version_stands_in_for_the_lost_record_of_its_key,
+        a_lost_key_is_missing_in_the_snapshots_that_may_show_it,
+        the_newest_version_stands_in_for_snapshots_too,
         deleted_snapshots_stay_away_and_a_lost_cut_is_reported,
         a_split_neither_doubles_nor_revives_objects,
         what_a_restart_has_lost_is_set_aside_before_and_after_its_node_does_so,

@@ -7,6 +7,7 @@
 enum { WORDS_MAX = 128, SHOWN_BYTES = 48 };
 
 struct salvage_store damage[WORLD_NODES + 1];
+struct uuid cluster_id = {.bytes = {1, 2, 3}};
 char last_reason[SALVAGE_REASON_BYTES];
 
 static struct text words[WORDS_MAX];
@@ -55,11 +56,14 @@ static void on_doubt(void *context, const char *bucket, struct slice key, const 
     text_append(new_word(), "doubt:%.*s", (int)key.length, (const char *)key.data);
 }
 
-static void on_lost(void *context, const char *bucket, struct slice key)
+static void on_lost(void *context, const char *bucket, const char *snapshot, struct slice key)
 {
+    struct text *word = new_word();
     (void)context;
     (void)bucket;
-    text_append(new_word(), "%.*s!", (int)key.length, (const char *)key.data);
+    if (snapshot != NULL)
+        text_append(word, "%s:", snapshot);
+    text_append(word, "%.*s!", (int)key.length, (const char *)key.data);
 }
 
 static void on_gap(void *context, const struct salvage_gap *gap)
@@ -91,7 +95,6 @@ const char *salvaged(const char *nodes)
                                                    .doubt = on_doubt,
                                                    .lost = on_lost,
                                                    .gap = on_gap};
-    static const struct uuid id = {.bytes = {1, 2, 3}}; /* the world's */
     static struct text all;
     struct salvage_store stores[WORLD_NODES];
     for (size_t i = 0; nodes[i] != '\0'; i++) {
@@ -103,7 +106,7 @@ const char *salvaged(const char *nodes)
     }
     struct salvage_cluster cluster;
     count = 0;
-    salvage_cluster_open(&cluster, &id, stores, strlen(nodes));
+    salvage_cluster_open(&cluster, &cluster_id, stores, strlen(nodes));
     salvage_cluster_gaps(&cluster, &visitor);
     for (uint32_t chain = 0; chain < cluster.chain_count; chain++)
         ck_assert(salvage_chain(&cluster, chain, &visitor));
@@ -127,4 +130,11 @@ void lose_range(uint32_t node, const char *from, const char *to)
     struct cn_key end = cn_key_object(0, WORLD_BUCKET, slice_of_text(to));
     cn_gaps_add(&damage[node].lost, CN_FAMILY_OBJECTS, cn_key_slice(&first), cn_key_slice(&end),
                 true);
+}
+
+void lose_named_record(uint32_t node, const char *key)
+{
+    struct cn_key record = cn_key_object(0, WORLD_BUCKET, slice_of_text(key));
+    lose_record(node, key);
+    cn_gaps_add_key(&damage[node].lost, CN_FAMILY_OBJECTS, cn_key_slice(&record));
 }

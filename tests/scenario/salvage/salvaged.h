@@ -7,6 +7,8 @@
 
 /* By node: what the reader would say of a damaged store. Tests set the losses. */
 extern struct salvage_store damage[WORLD_NODES + 1];
+/* The world's. Tests set it to zero. */
+extern struct uuid cluster_id;
 
 /* With versions and snapshots. The words are sorted, and valid until the next call:
  *
@@ -23,5 +25,7 @@ extern char last_reason[SALVAGE_REASON_BYTES];
 void lose_record(uint32_t node, const char *key);
 /* The node's reader reports that the keys [from, to) of chain 0 may be missing or outdated. */
 void lose_range(uint32_t node, const char *from, const char *to);
+/* The record vanishes, and the reader reports just that key. */
+void lose_named_record(uint32_t node, const char *key);
 
 #endif

@@ -61,11 +61,13 @@ static void on_doubt(void *context, const char *bucket, struct slice key, const 
                   NULL, reason);
 }
 
-static void on_lost(void *context, const char *bucket, struct slice key)
+static void on_lost(void *context, const char *bucket, const char *snapshot, struct slice key)
 {
     const struct export *export = context;
-    report_object(export->report, REPORT_MISSING, &(struct report_name){bucket, NULL, key, NULL},
-                  NULL, "no directory has its record");
+    report_object(
+        export->report, REPORT_MISSING, &(struct report_name){bucket, snapshot, key, NULL}, NULL,
+        snapshot == NULL ? "no directory has its record"
+                         : "no directory has its record, which may be older than the snapshot");
 }
 
 static void on_gap(void *context, const struct salvage_gap *gap)
