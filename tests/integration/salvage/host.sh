@@ -72,6 +72,17 @@ echo newer >"$work/out/data/large"
 salvage 8 "$work/copy"
 [ "$(cat "$work/out/data/large")" = newer ] || complain "a possibly outdated object has replaced a file"
 
+say "a node whose store cannot be read may have been the newest"
+damaged_copy
+rm -r "$work"/copy/node/store/*
+refused 3 'no store of a node' "$catena" salvage --to "$work/out" "$work/copy"
+for fault in empty absent; do
+    salvage 8 "$work/copy" "$work/host"
+    reported '.gaps == 1 and (.complete | not) and any(.findings[]; .kind == "gap" and (.reason | contains("/copy/node/store")))'
+    came_out "beside an $fault store"
+    rm -rf "$work/copy/node/store"
+done
+
 say "values on a disk that is now mounted elsewhere"
 mkdir "$work/values"
 found 1
@@ -106,6 +117,8 @@ refused 3 'no store of a node' "$catena" salvage --to "$work/out" "$work/master-
 [ ! -e "$work/out" ] || complain "a refused salvage has made its target"
 mkdir -p "$work/out/.catena-salvage" "$work/read-only"
 refused 1 'another salvage' flock "$work/out/.catena-salvage" "$catena" salvage --to "$work/out" "$work/host"
+mkdir -p "$work/folding/.CATENA-SALVAGE" # as a file system that ignores case shows the work directory
+refused 1 'ignores the case' "$catena" salvage --to "$work/folding" "$work/host"
 
 if mount -t tmpfs -o size=2m catena-test "$work/out" 2>/dev/null; then
     say "a full target, and a source that is mounted read-only"

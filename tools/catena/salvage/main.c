@@ -120,6 +120,7 @@ static enum cli_exit read_stores(struct cli *cli, const struct sources *sources,
         salvage_cluster_open(&cluster, &sources->cluster, stores.items, stores.count);
         stores_add_backup(sources, &cluster);
         stores_note_absent(cli, &cluster);
+        stores_report_unread(&stores, &report);
         export_init(&export, target, unseal, &report);
         exit = export_all(cli, &cluster, &export);
         salvage_cluster_close(&cluster);

@@ -2,6 +2,7 @@
 
 #include <cjson/cJSON.h>
 #include <dirent.h>
+#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -36,6 +37,14 @@ static void add(struct stores *stores, struct kv_recover *reader, const struct s
     stores->items[stores->count++] = store;
 }
 
+static void add_unread(struct stores *stores, const struct source *node, const char *why)
+{
+    stores->unread =
+        cli_realloc((void *)stores->unread, (stores->unread_count + 1) * sizeof *stores->unread);
+    stores->unread[stores->unread_count++] = cli_format(
+        "%s/store cannot be read (%s), so writes that only it had are missing", node->path, why);
+}
+
 /* Files that a repair has set aside have no values of their own. Free the result. */
 static char *values_of(const struct sources *sources, const struct source *node, const char *store)
 {
@@ -64,9 +73,11 @@ static enum cli_exit open_store(struct stores *stores, const struct sources *sou
                        ? ERR_NOT_FOUND
                        : kv_recover_open(&options, values, own_scratch, &reader, text, sizeof text);
     enum cli_exit exit = CLI_OK;
+    bool is_own = strcmp(name, "store") == 0;
+    const char *why = text[0] != '\0' ? text : err_text(err);
     progress_clear(&report->progress);
     if (err == ERR_OK) {
-        add(stores, reader, node, strcmp(name, "store") != 0);
+        add(stores, reader, node, !is_own);
         if (kv_recover_losses(reader)->text[0] != '\0')
             cli_note(report->cli, "%s is damaged: %s", path, kv_recover_losses(reader)->text);
     } else if (err == ERR_NO_SPACE) {
@@ -75,8 +86,12 @@ static enum cli_exit open_store(struct stores *stores, const struct sources *sou
     } else if (err == ERR_ACCESS || err == ERR_SHORTAGE) {
         exit = cli_error(report->cli, CLI_FAILED, "cannot read %s: %s (%s)", path, err_text(err),
                          text);
-    } else if (err != ERR_NOT_FOUND) {
-        cli_warn(report->cli, "%s is left out: %s", path, text[0] != '\0' ? text : err_text(err));
+    } else {
+        if (err != ERR_NOT_FOUND)
+            cli_warn(report->cli, "%s is left out: %s", path, why);
+        /* A foreign store without a node's identity is a master's. */
+        if (is_own && (err != ERR_NOT_OURS || node->identity.id != 0))
+            add_unread(stores, node, why);
     }
     free(values);
     free(own_scratch);
@@ -85,9 +100,10 @@ static enum cli_exit open_store(struct stores *stores, const struct sources *sou
 }
 
 /* A repair leaves the store that it has replaced, or has not finished, beside the real one. */
-static int is_store(const struct dirent *entry)
+static int is_other_store(const struct dirent *entry)
 {
-    return strncmp(entry->d_name, "store", strlen("store")) == 0;
+    return strncmp(entry->d_name, "store", strlen("store")) == 0 &&
+           strcmp(entry->d_name, "store") != 0;
 }
 
 enum cli_exit stores_open(struct stores *stores, const struct sources *sources, const char *scratch,
@@ -102,7 +118,12 @@ enum cli_exit stores_open(struct stores *stores, const struct sources *sources, 
         if (!node->is_node)
             continue;
         report_step(report, "checking node", ++step, sources->node_count);
-        int count = scandir(node->path, &entries, is_store, alphasort);
+        if (exit == CLI_OK)
+            exit = open_store(stores, sources, node, "store", scratch, report);
+        int count = scandir(node->path, &entries, is_other_store, alphasort);
+        if (count < 0)
+            cli_warn(report->cli, "cannot look for older stores in %s: %s", node->path,
+                     strerror(errno));
         for (int j = 0; j < count; j++) {
             if (exit == CLI_OK)
                 exit = open_store(stores, sources, node, entries[j]->d_name, scratch, report);
@@ -162,6 +183,13 @@ void stores_note_absent(const struct cli *cli, const struct salvage_cluster *clu
     map_release(&seen);
 }
 
+void stores_report_unread(const struct stores *stores, struct report *report)
+{
+    for (size_t i = 0; i < stores->unread_count; i++)
+        report_gap(report,
+                   &(struct salvage_gap){.reason = stores->unread[i], .chain = SALVAGE_NO_CHAIN});
+}
+
 void stores_close(struct stores *stores)
 {
     for (size_t i = 0; i < stores->count; i++) {
@@ -169,4 +197,7 @@ void stores_close(struct stores *stores)
         cn_gaps_release(&stores->items[i].lost);
     }
     free(stores->items);
+    for (size_t i = 0; i < stores->unread_count; i++)
+        free(stores->unread[i]);
+    free((void *)stores->unread);
 }

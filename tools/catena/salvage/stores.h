@@ -11,6 +11,8 @@ struct stores {
     struct families families;
     struct salvage_store *items; /* the context of each is its reader */
     size_t count;
+    char **unread; /* the reason of a gap for each node whose own store has no reader */
+    size_t unread_count;
 };
 
 /* The readers make their directories in `scratch`. Prints the error. Close the stores in any case.
@@ -22,6 +24,8 @@ enum cli_exit stores_open(struct stores *stores, const struct sources *sources, 
 void stores_add_backup(const struct sources *sources, struct salvage_cluster *cluster);
 /* Names the members of chains that no store belongs to. */
 void stores_note_absent(const struct cli *cli, const struct salvage_cluster *cluster);
+/* Such a store may have had writes that no other has. */
+void stores_report_unread(const struct stores *stores, struct report *report);
 void stores_close(struct stores *stores);
 
 #endif

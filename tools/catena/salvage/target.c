@@ -14,6 +14,7 @@
 #include "tools/catena/copy/nested.h"
 
 #define WORK ".catena-salvage"
+#define WORK_IN_CAPITALS ".CATENA-SALVAGE"
 
 enum { WALK_DESCRIPTORS = 8 };
 
@@ -40,7 +41,7 @@ static enum cli_exit refuse(const struct cli *cli, const char *path, int why)
                      is_full ? "make room and run the command again" : "choose another directory");
 }
 
-/* File systems such as exFAT have no symbolic links. */
+/* Some file systems have no symbolic links. */
 static enum cli_exit choose_scratch(const struct cli *cli, struct target *target)
 {
     if (symlinkat(".", target->work, "link") == 0 || errno == ENOSPC || errno == EDQUOT) {
@@ -77,6 +78,12 @@ enum cli_exit target_open(const struct cli *cli, const char *path, struct target
                          path);
     target->work_path = cli_format("%s/" WORK, path);
     empty_directory(target->work_path);
+    if (faccessat(target->top, WORK_IN_CAPITALS, F_OK, 0) == 0)
+        return cli_error(
+            cli, CLI_FAILED,
+            "the file system of %s ignores the case of names, so keys such as IMG.jpg "
+            "and img.jpg would overwrite each other; choose another, such as ext4 or XFS",
+            path);
     return choose_scratch(cli, target);
 }
 

@@ -13,8 +13,8 @@ struct target {
     char *scratch; /* a directory that can hold symbolic links: the work directory, if it can */
 };
 
-/* Makes the directories, and removes what a killed run has left. Prints the error. Close the target
- * in any case. */
+/* Makes the directories, and removes what a killed run has left. Refuses a file system that ignores
+ * the case of names. Prints the error. Close the target in any case. */
 enum cli_exit target_open(const struct cli *cli, const char *path, struct target *ret_target);
 /* Removes the work directory, and makes all names durable. */
 void target_close(struct target *target);
