@@ -15,19 +15,15 @@
 
 /* As many chunks as clients usually have under way at a node. */
 enum { CHUNKS_KEPT = 16 };
-enum { NO_SPACE_RETRY_SECONDS = 3 };
+enum { NO_SPACE_RETRY_SECONDS = 3, RESTART_PAUSE_SECONDS = 1 };
 
 /* In the environment of a process that has restarted itself. */
 #define BEGUN_AGAIN "CATENA_BEGUN_AGAIN"
 
-/* Somebody sees a first start fail. Nobody watches a node that has restarted itself, so it tries
- * until there is space (D165). Returns the status to go on with. */
-static int wait_for_space(void)
+/* Returns the status to go on with: 0 if a signal asks to stop. */
+static int pause_for(time_t seconds)
 {
-    if (getenv(BEGUN_AGAIN) == NULL)
-        return 1;
-    log_warning("waiting_for_space", "retry_seconds=%d", NO_SPACE_RETRY_SECONDS);
-    const struct timespec pause = {.tv_sec = NO_SPACE_RETRY_SECONDS};
+    const struct timespec pause = {.tv_sec = seconds};
     sigset_t stopping;
     sigset_t former;
     (void)sigemptyset(&stopping);
@@ -39,6 +35,16 @@ static int wait_for_space(void)
     int number = sigtimedwait(&blocked, NULL, &pause);
     (void)sigprocmask(SIG_SETMASK, &former, NULL);
     return number > 0 && sigismember(&stopping, number) == 1 ? 0 : SUPERVISOR_AGAIN;
+}
+
+/* Somebody sees a first start fail. Nobody watches a node that has restarted itself, so it tries
+ * until there is space (D165). Returns the status to go on with. */
+static int wait_for_space(void)
+{
+    if (getenv(BEGUN_AGAIN) == NULL)
+        return 1;
+    log_warning("waiting_for_space", "retry_seconds=%d", NO_SPACE_RETRY_SECONDS);
+    return pause_for(NO_SPACE_RETRY_SECONDS);
 }
 
 /* The same program with the same arguments: threads of this one are gone, and so is what it had
@@ -74,6 +80,8 @@ int main(int argc, char **argv)
                                             : supervisor_run(&settings, node_run);
         if (status == SUPERVISOR_NO_SPACE)
             status = wait_for_space();
+        else if (status == SUPERVISOR_AGAIN && getenv(BEGUN_AGAIN) != NULL)
+            status = pause_for(RESTART_PAUSE_SECONDS); /* the cause may come back at once */
         if (status == SUPERVISOR_AGAIN)
             status = begin_again(argv, settings.own.ready_fd);
     } else {

@@ -99,7 +99,11 @@ enum err rebuild_run(const struct rebuild_options *options, struct rebuild_resul
     enum err err = ERR_OK;
     if (!kv_rebuild_is_whole(families.path)) { /* else a crash came before the swap's end */
         bool is_ordered = read_order(options->directory, &recovery);
-        bool is_forced = options->cause == REBUILD_ANYWAY || kv_rebuild_is_due(families.path);
+        bool is_forced = options->cause == REBUILD_ANYWAY;
+        if (!is_forced)
+            err = kv_rebuild_is_due(families.path, &is_forced, ret_text, text_size);
+        if (err != ERR_OK)
+            return err;
         bool is_probe = !is_ordered && !is_forced;
         recovery.order_count = is_ordered ? recovery.order_count : 0;
         recovery.may_refuse = is_ordered && !is_forced;
@@ -108,6 +112,9 @@ enum err rebuild_run(const struct rebuild_options *options, struct rebuild_resul
                   : write_anew(&recovery, &families.options, is_probe);
         ret_result->has_failed = err != ERR_OK && !(is_probe && err == ERR_NOT_FOUND);
         ret_result->lacked_space = err == ERR_NO_SPACE;
+        /* RocksDB would delete newer files, or the next start would drop all that is written. */
+        if (ret_result->has_failed && (is_forced || kv_rebuild_is_whole(families.path)))
+            return err;
     }
     if (err == ERR_OK) {
         err = kv_rebuild_swap(families.path, ret_text, text_size);

@@ -55,8 +55,9 @@ struct rebuild_result {
     char damage[KV_LOSSES_TEXT_BYTES]; /* the first that was found, or empty */
 };
 
-/* Before the store is opened. Whatever goes wrong, the old store is there: the node goes on with
- * it; ret_text says why. An error: it is not, because a new one stands half in its place. */
+/* Before the store is opened. If an order or a probe fails, the node goes on with the old store;
+ * ret_text says why. After an error the store must not be opened: its manifest is or may be
+ * damaged, or a new store is about to take its place. */
 enum err rebuild_run(const struct rebuild_options *options, struct rebuild_result *ret_result,
                      char *ret_text, size_t text_size);
 /* Logs the result; `failure` is the text of rebuild_run. */

@@ -333,18 +333,15 @@ static enum err start_rebuild(struct worker *worker, enum rebuild_cause cause)
     struct rebuild_result *result = &worker->rebuild;
     char text[TEXT_BYTES] = "";
     enum err err = rebuild_run(&options, result, text, sizeof text);
-    if (err != ERR_OK)
-        text_format(worker->text, TEXT_BYTES,
-                    "the store in %.200s was rebuilt, but cannot be moved into place: %.200s",
-                    settings->own.directory, text);
-    if (result->has_failed && cause == REBUILD_ANYWAY) {
+    if (err != ERR_OK && result->has_failed)
         text_format(worker->text, TEXT_BYTES,
                     "the store in %.100s is damaged, and its recovery has failed (%.200s). Remove "
                     "that cause and start again. Keep the directory: catena salvage exports its "
                     "objects",
                     settings->own.directory, text);
-        err = ERR_CORRUPT;
-    }
+    else if (err != ERR_OK)
+        text_format(worker->text, TEXT_BYTES, "cannot open the store in %.200s: %.280s",
+                    settings->own.directory, text);
     rebuild_log(settings->own.directory, result, text);
     /* Once more only if there is something new to salvage. */
     worker->node.can_rebuild = !result->has_failed || result->unread_count > 0;

@@ -1,6 +1,7 @@
 /* Checkpoints: RocksDB flushes what the journal has, and a new segment begins. */
 #include "base/contract.h"
 #include "base/store/journal_layer/kv_journal_internal.h"
+#include "base/store/rocksdb/kv_witness.h"
 #include "base/store/space/kv_headroom.h"
 #include "base/store/space/kv_space.h"
 #include "base/text.h"
@@ -26,6 +27,9 @@ uint64_t kv_journal_segment_bytes(const struct kv_journal *journal)
 enum err kv_journal_begin_segment(struct kv_journal *journal, uint64_t oldest)
 {
     PRE(kv_held_bytes(journal->held) == 0);
+    /* Segments are about to go. The journal has the writes of every flush that is listed later. */
+    if (journal->is_on_disk || is_active(journal))
+        kv_witness_record_manifest(kv_rocksdb_directory(journal->db));
     kv_bases_clear(journal->bases);
     struct kv_rows_list *list = kv_rows_list_all(journal->rows);
     uint64_t *places = mem_calloc(list->count + 1, sizeof *places);
@@ -145,5 +149,7 @@ enum err kv_journal_flush(struct kv_journal *journal, char *ret_text, size_t tex
     enum err err = ERR_OK;
     for (unsigned i = 0; i < kv_rocksdb_family_count(journal->db) && err == ERR_OK; i++)
         err = kv_rocksdb_flush(journal->db, i, ret_text, text_size);
+    if (err == ERR_OK)
+        kv_witness_record_manifest(kv_rocksdb_directory(journal->db));
     return err;
 }

@@ -35,17 +35,25 @@ static bool exists(const char *path)
 }
 
 /* Without other files, RocksDB has been interrupted while it made the store. */
-bool kv_rebuild_is_due(const char *directory)
+enum err kv_rebuild_is_due(const char *directory, bool *ret_is_due, char *ret_text,
+                           size_t text_size)
 {
     struct kv_source source;
     struct kv_manifest manifest = {0};
-    bool is_due = kv_source_open(directory, &source) == ERR_OK &&
-                  source.tables.count + source.logs.count > 0 &&
-                  kv_manifest_read(&source, &manifest) == ERR_OK &&
-                  (!manifest.is_intact || manifest.lacks_current);
+    *ret_is_due = false;
+    enum err err = kv_source_open(directory, &source);
+    if (err == ERR_OK && source.tables.count + source.logs.count > 0) {
+        err = kv_manifest_read(&source, &manifest);
+        *ret_is_due = !manifest.is_intact || manifest.lacks_current;
+    }
     kv_manifest_release(&manifest);
     kv_source_release(&source);
-    return is_due;
+    if (err == ERR_OK || err == ERR_NOT_FOUND)
+        return ERR_OK;
+    if (ret_text != NULL)
+        text_format(ret_text, text_size, "cannot read the MANIFEST in %.200s: %s", directory,
+                    err_text(err));
+    return err;
 }
 
 enum err kv_rebuild_begin(const struct kv_store_options *options, struct kv_rebuild **ret_rebuild,
@@ -240,6 +248,15 @@ static enum err move(const char *from, const char *to, char *ret_text, size_t te
     return err;
 }
 
+/* What an earlier swap could not remove gets the first free number behind its name. */
+static enum err move_aside(const char *path, char *ret_text, size_t text_size)
+{
+    char aside[PATH_BYTES];
+    for (unsigned number = 1;; number++)
+        if (!exists(text_format(aside, sizeof aside, "%s.%u", path, number)))
+            return move(path, aside, ret_text, text_size);
+}
+
 enum err kv_rebuild_swap(const char *directory, char *ret_text, size_t text_size)
 {
     char new[PATH_BYTES];
@@ -252,10 +269,14 @@ enum err kv_rebuild_swap(const char *directory, char *ret_text, size_t text_size
     (void)beside(directory, ".whole", whole);
     (void)beside(directory, "/values", values);
     (void)beside(directory, ".new/values", new_values);
-    enum err err = ERR_OK;
-    if (exists(new)) {
+    enum err err = file_sync_directory_of(whole); /* that may have failed before */
+    if (err != ERR_OK && ret_text != NULL)
+        text_format(ret_text, text_size, "cannot sync %.200s: %s", whole, err_text(err));
+    if (err == ERR_OK && exists(new)) {
         if (exists(values) && !exists(new_values))
             err = move(values, new_values, ret_text, text_size);
+        if (err == ERR_OK && exists(directory) && exists(old))
+            err = move_aside(old, ret_text, text_size);
         if (err == ERR_OK && exists(directory))
             err = move(directory, old, ret_text, text_size);
         if (err == ERR_OK)

@@ -20,8 +20,10 @@
 struct kv_rebuild;
 
 /* Before a store is opened. True: its manifest is damaged or cut short. RocksDB may take that for a
- * torn write, open an older state, and delete the newer SST files. */
-bool kv_rebuild_is_due(const char *directory);
+ * torn write, open an older state, and delete the newer SST files. After an error that is not
+ * known. */
+enum err kv_rebuild_is_due(const char *directory, bool *ret_is_due, char *ret_text,
+                           size_t text_size);
 
 /* Reads all SST files. Options and errors are those of kv_recover_open. */
 enum err kv_rebuild_begin(const struct kv_store_options *options, struct kv_rebuild **ret_rebuild,
@@ -48,7 +50,8 @@ enum err kv_rebuild_erase(struct kv_rebuild *rebuild, unsigned family, struct sl
 /* Writes a batch into the new store, in families without external values. */
 enum err kv_rebuild_write(struct kv_rebuild *rebuild, const struct kv_batch *batch, char *ret_text,
                           size_t text_size);
-/* The new store is whole and on stable storage after ERR_OK. Frees the rebuild in any case. */
+/* The new store is whole and on stable storage after ERR_OK. It may be whole after an error too,
+ * and then the old one must not be written again. Frees the rebuild in any case. */
 enum err kv_rebuild_finish(struct kv_rebuild *rebuild, char *ret_text, size_t text_size);
 /* Drops the new store; the old one is as it was. NULL is allowed. */
 void kv_rebuild_abandon(struct kv_rebuild *rebuild);

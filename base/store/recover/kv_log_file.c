@@ -45,7 +45,7 @@ static enum kv_log_state state_of_tail(struct slice file, size_t at)
         return KV_LOG_CUT_SHORT;
     while (at < file.length && file.data[at] == 0)
         at++;
-    return at == file.length ? KV_LOG_CUT_SHORT : KV_LOG_CORRUPT;
+    return at == file.length ? KV_LOG_CUT_SHORT : KV_LOG_CORRUPT_END;
 }
 
 enum kv_log_state kv_log_file_read(struct slice file,

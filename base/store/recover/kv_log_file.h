@@ -5,9 +5,11 @@
 
 #include "base/store/recover/kv_coding.h"
 
+/* From better to worse. */
 enum kv_log_state {
     KV_LOG_INTACT,
-    KV_LOG_CUT_SHORT, /* it ends within a record, or in zeros; a power cut can do that too */
+    KV_LOG_CUT_SHORT,   /* it ends within a record, or in zeros; a power cut can do that too */
+    KV_LOG_CORRUPT_END, /* no intact record follows the damage */
     KV_LOG_CORRUPT,
 };
 

@@ -27,6 +27,8 @@ struct kv_losses {
     /* The manifest is damaged, so the SST files are those that the directory has. A missing one
      * goes unnoticed, and one that a crash has left behind may bring deleted records back. */
     bool is_guess;
+    /* A crash explains the guess: only the manifest's end is amiss, and no listed file is gone. */
+    bool may_be_torn;
     /* The first damage that was found, also if it has cost nothing. Empty: the store is intact. */
     char text[KV_LOSSES_TEXT_BYTES];
 };

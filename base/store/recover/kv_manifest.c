@@ -1,6 +1,8 @@
 #include "base/store/recover/kv_manifest.h"
 
+#include "base/store/journal_layer/kv_journal.h"
 #include "base/store/recover/kv_log_file.h"
+#include "base/store/rocksdb/kv_witness.h"
 
 /* A record is a list of fields. Each is a varint tag, then its values. */
 enum tag {
@@ -163,6 +165,45 @@ static enum err choose(const struct kv_source *source, struct kv_manifest *manif
     return err;
 }
 
+static bool lacks_listed_table(const struct kv_source *source, const struct kv_manifest *manifest)
+{
+    size_t lacking = 0;
+    size_t cursor = 0;
+    const struct kv_listed_table *table;
+    while ((table = map_next(&manifest->tables, &cursor, NULL)) != NULL)
+        lacking += table->is_deleted ? 0 : 1;
+    for (size_t i = 0; i < source->tables.count; i++) {
+        table = map_get(&manifest->tables, source->tables.items[i]);
+        lacking -= table == NULL || table->is_deleted ? 0 : 1;
+    }
+    return lacking > 0;
+}
+
+static void pass_record(void *context, struct slice record)
+{
+    (void)context;
+    (void)record;
+}
+
+/* `synced` is what the witness says (rocksdb/kv_witness.h). It may lie within a record. */
+static void take_file(const struct kv_source *source, struct slice file, uint64_t synced,
+                      struct kv_manifest *manifest)
+{
+    enum kv_log_state state = kv_log_file_read(file, take_record, manifest);
+    bool is_usable = manifest->is_intact && manifest->next_number != 0 && synced <= file.length &&
+                     !(manifest->lacks_current && source->manifests.count > 1);
+    bool has_synced_part = is_usable && (state == KV_LOG_INTACT ||
+                                         kv_log_file_read(slice_of(file.data, synced), pass_record,
+                                                          NULL) == KV_LOG_INTACT);
+    bool is_witnessed = synced > 0 && kv_manifest_family_named(manifest, KV_JOURNAL_MARKER) != NULL;
+    manifest->is_cut_short = state == KV_LOG_CUT_SHORT;
+    manifest->lacks_table = lacks_listed_table(source, manifest);
+    manifest->may_be_torn =
+        has_synced_part && !manifest->lacks_table && (is_witnessed || state != KV_LOG_CORRUPT);
+    manifest->is_covered = manifest->may_be_torn && is_witnessed && state <= KV_LOG_CUT_SHORT;
+    manifest->is_intact = is_usable && (state == KV_LOG_INTACT || manifest->is_covered);
+}
+
 enum err kv_manifest_read(const struct kv_source *source, struct kv_manifest *ret_manifest)
 {
     *ret_manifest = (struct kv_manifest){.is_intact = true};
@@ -174,11 +215,10 @@ enum err kv_manifest_read(const struct kv_source *source, struct kv_manifest *re
     char name[KV_NAME_BYTES];
     struct kv_file file;
     err = kv_file_read(source->directory, kv_manifest_name(ret_manifest->number, name), &file);
-    if (err == ERR_OK &&
-        (kv_log_file_read(buf_slice(file.bytes), take_record, ret_manifest) != KV_LOG_INTACT ||
-         ret_manifest->next_number == 0 ||
-         (ret_manifest->lacks_current && source->manifests.count > 1)))
-        ret_manifest->is_intact = false;
+    char path[PATH_MAX];
+    if (err == ERR_OK)
+        take_file(source, buf_slice(file.bytes),
+                  kv_witness_read_manifest(kv_path(source->directory, name, path)), ret_manifest);
     buf_unref(file.bytes);
     return err;
 }

@@ -36,6 +36,12 @@ struct kv_manifest {
     uint64_t number;    /* of the file that was read; 0: there was none */
     bool is_intact;     /* false: the above is what its intact records say */
     bool lacks_current; /* the file CURRENT does not name it */
+    bool lacks_table;   /* a listed file is missing */
+    /* Nothing shows that it has lost more than the records that a crash may have cut off. */
+    bool may_be_torn;
+    /* The journal is known to have the writes of all files that it may have listed after those. */
+    bool is_covered;
+    bool is_cut_short; /* it ends within a record; that leaves it intact if it is covered */
 };
 
 /* Errors as kv_file_read. The caller releases the manifest in any case. */

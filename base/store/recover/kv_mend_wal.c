@@ -47,7 +47,7 @@ static enum err copy_log(struct kv_assembly *assembly, uint64_t number, struct l
     struct kv_file file;
     enum err err = kv_file_read(assembly->source.directory, kv_log_name(number, name), &file);
     text_clear(&copy->file);
-    if (kv_log_file_read(buf_slice(file.bytes), copy_batch, copy) == KV_LOG_CORRUPT ||
+    if (kv_log_file_read(buf_slice(file.bytes), copy_batch, copy) >= KV_LOG_CORRUPT_END ||
         file.has_bad_blocks) {
         kv_assembly_note(assembly, name, "is corrupt");
         *is_damaged = true;

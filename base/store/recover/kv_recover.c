@@ -19,26 +19,12 @@ enum { BATCH_BYTES = 256 << 10 };
 
 /* ---- the manifest ---- */
 
-static bool lacks_listed_table(const struct kv_assembly *assembly)
-{
-    size_t lacking = 0;
-    size_t cursor = 0;
-    const struct kv_listed_table *table;
-    while ((table = map_next(&assembly->manifest.tables, &cursor, NULL)) != NULL)
-        lacking += table->is_deleted ? 0 : 1;
-    for (size_t i = 0; i < assembly->source.tables.count; i++) {
-        table = map_get(&assembly->manifest.tables, assembly->source.tables.items[i]);
-        lacking -= table == NULL || table->is_deleted ? 0 : 1;
-    }
-    return lacking > 0;
-}
-
 /* A manifest that has lost whole records at its end looks intact. But then there is an SST file
  * that it does not know, which has newer writes, or stands for files that are gone. */
 static enum err find_lost_end(struct kv_assembly *assembly, bool *ret_is_lost)
 {
     const struct kv_numbers *present = &assembly->source.tables;
-    bool lacks_table = lacks_listed_table(assembly);
+    bool lacks_table = assembly->manifest.lacks_table;
     enum err err = ERR_OK;
     for (size_t i = 0; i < present->count && err == ERR_OK && !*ret_is_lost; i++) {
         if (map_get(&assembly->manifest.tables, present->items[i]) != NULL)
@@ -64,11 +50,12 @@ static enum err read_manifest(struct kv_assembly *assembly)
     char name[KV_NAME_BYTES];
     enum err err = kv_manifest_read(&assembly->source, manifest);
     losses->is_guess = !manifest->is_intact;
-    if (err == ERR_OK)
+    losses->may_be_torn = manifest->may_be_torn;
+    if (err == ERR_OK && !manifest->is_covered)
         err = find_lost_end(assembly, &losses->is_guess);
     if (manifest->number == 0)
         kv_losses_note(losses, "the MANIFEST", "is missing");
-    else if (losses->is_guess)
+    else if (losses->is_guess || manifest->is_cut_short)
         kv_assembly_note(assembly, kv_manifest_name(manifest->number, name),
                          "is corrupt or cut short");
     if (manifest->lacks_current)

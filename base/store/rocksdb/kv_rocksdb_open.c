@@ -330,8 +330,10 @@ static enum err add_marker(struct kv_rocksdb *db, const char *name,
     rocksdb_options_t *options = rocksdb_options_create();
     *marker = rocksdb_create_column_family(db->handle, options, name, &message);
     rocksdb_options_destroy(options);
-    if (message == NULL)
+    if (message == NULL) {
+        kv_witness_record_manifest(db->directory);
         return ERR_OK;
+    }
     if (*marker != NULL) /* after an error, RocksDB 7 returns a handle and RocksDB 11 does not */
         rocksdb_column_family_handle_destroy(*marker);
     *marker = NULL;

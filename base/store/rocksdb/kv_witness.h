@@ -28,4 +28,13 @@ uint64_t kv_witness_read(const char *directory);
 /* Everything up to this sequence number is on stable storage. */
 void kv_witness_record(int fd, uint64_t sequence);
 
+/* A manifest that has lost records at its end looks like one of a flush that a crash has cut off.
+ * So an extended attribute of the file says how many of its bytes were on stable storage. Whatever
+ * survives of it is true; a file system without such attributes says nothing. */
+
+/* Syncs the current manifest and records its length, as far as that works. */
+void kv_witness_record_manifest(const char *directory);
+/* The recorded length of this file; 0 if it says nothing. */
+uint64_t kv_witness_read_manifest(const char *path);
+
 #endif

@@ -348,7 +348,8 @@ static enum err judge(struct replica *replica, const struct log *log, bool *ret_
         err = compare_sum(replica, &verdict);
     if (verdict == VERDICT_CONFIRMED)
         forget_summed_gaps(replica);
-    if (losses->is_guess && verdict == VERDICT_REFUTED)
+    if (losses->is_guess &&
+        (losses->may_be_torn ? verdict == VERDICT_REFUTED : verdict != VERDICT_CONFIRMED))
         *ret_may_lack_writes = true;
     if (err == ERR_OK && !*ret_may_lack_writes)
         err = keeps_outdated(replica, ret_may_lack_writes);

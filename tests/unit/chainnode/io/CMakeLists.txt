@@ -27,6 +27,7 @@ target_link_options(test_chunk_reader PRIVATE -Wl,--wrap=clock_monotonic_us)
 catena_unit_test(test_get_queue LIBS catena_node_parts)
 catena_unit_test(test_peers LIBS catena_node_io catena_test_lib SOURCES ../../transport/harness.c)
 catena_unit_test(test_recovery LIBS catena_node_io catena_test_files)
+target_link_options(test_recovery PRIVATE -Wl,--wrap=file_write,--wrap=fsetxattr,--wrap=journal_begin)
 catena_unit_test(test_rebuild LIBS catena_node_io catena_test_files)
 catena_unit_test(test_verifier LIBS catena_node_io catena_chain_world catena_test_files)
 catena_unit_test(test_supervisor LIBS catena_node_parts catena_transport

@@ -1,8 +1,11 @@
 /* What a node makes of the losses of a store that it has to recover (R135 to R137). */
 #include <glob.h>
 #include <stdio.h>
+#include <sys/stat.h>
+#include <sys/xattr.h>
 #include <unistd.h>
 
+#include "base/store/journal/journal_format.h"
 #include "base/system/file.h"
 #include "base/text.h"
 #include "chainnode/core/format/disk_chains.h"
@@ -23,6 +26,35 @@ static struct kv_store *store;
 static struct kv kv;
 static uint64_t versions[CHAINS][KEYS];
 static const struct uuid cluster = {{1}};
+
+static bool is_crashing;      /* a checkpoint gets no further than its flush */
+static enum err seal_failure; /* ERR_IO comes after the file has got its name */
+
+// NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp)
+__typeof__(file_write) __real_file_write, __wrap_file_write;
+__typeof__(fsetxattr) __real_fsetxattr, __wrap_fsetxattr;
+__typeof__(journal_begin) __real_journal_begin, __wrap_journal_begin;
+
+enum err __wrap_file_write(const char *path, struct slice contents)
+{
+    if (seal_failure == ERR_OK || strstr(path, ".whole") == NULL)
+        return __real_file_write(path, contents);
+    if (seal_failure == ERR_IO)
+        ck_assert_int_eq(__real_file_write(path, contents), ERR_OK);
+    return seal_failure;
+}
+
+int __wrap_fsetxattr(int fd, const char *name, const void *value, size_t size, int flags)
+{
+    return is_crashing ? 0 : __real_fsetxattr(fd, name, value, size, flags);
+}
+
+enum err __wrap_journal_begin(struct journal *journal, uint64_t oldest, struct slice rows,
+                              uint64_t *ret_place)
+{
+    return is_crashing ? ERR_NO_SPACE : __real_journal_begin(journal, oldest, rows, ret_place);
+}
+// NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp)
 
 static void open_store(void)
 {
@@ -191,6 +223,154 @@ START_TEST(a_guessed_list_of_files_counts_as_far_as_the_checksums_confirm_it)
 }
 END_TEST
 
+static const char *manifest_path(char path[PATH_BYTES])
+{
+    glob_t found;
+    text_format(path, PATH_BYTES, "%s/store/MANIFEST-*", directory);
+    ck_assert(glob(path, 0, NULL, &found) == 0 && found.gl_pathc == 1);
+    text_format(path, PATH_BYTES, "%s", found.gl_pathv[0]);
+    globfree(&found);
+    return path;
+}
+
+/* Where the n-th record from the end begins; 0: the end. The file has one block. */
+static off_t manifest_boundary(unsigned n)
+{
+    char path[PATH_BYTES];
+    off_t begins[256];
+    unsigned count = 0;
+    struct buf *bytes = NULL;
+    ck_assert_int_eq(file_read(manifest_path(path), 32 << 10, &bytes), ERR_OK);
+    for (size_t at = 0; at < bytes->length;
+         at += 7u + bytes->data[at + 4] + 256u * bytes->data[at + 5])
+        begins[count++] = (off_t)at;
+    begins[count] = (off_t)bytes->length;
+    buf_unref(bytes);
+    return begins[count - n];
+}
+
+static void cut_manifest(off_t bytes)
+{
+    char path[PATH_BYTES];
+    kv_store_close(store); /* that sets the length too */
+    store = NULL;
+    ck_assert_int_eq(truncate(manifest_path(path), bytes), 0);
+}
+
+static bool has_attributes(void)
+{
+    return setxattr(directory, "user.test", "", 0, 0) == 0;
+}
+
+static void make_sum_relative(uint32_t chain)
+{
+    struct kv_batch *batch = kv_batch_new();
+    cn_sum_row_put(batch, chain,
+                   &(struct cn_sum_row){.at = state_of(chain).committed, .is_relative = true});
+    write_and_flush(batch);
+}
+
+START_TEST(a_manifest_that_has_lost_whole_records_is_recovered)
+{
+    for (unsigned lost = 1; lost <= 3; lost++) {
+        set_up();
+        cut_manifest(manifest_boundary(lost));
+        if (has_attributes()) {
+            struct rebuild_result result = recover(REBUILD_IF_DUE);
+            ck_assert(result.is_done && result.incomplete_count == 0);
+            ck_assert(state_of(0).committed.lsn == 2);
+            ck_assert(has(CN_FAMILY_SESSIONS, cn_key_session(0, 2)));
+        }
+        tear_down();
+    }
+}
+END_TEST
+
+/* The manifest ends before the flush's first record, or within it. From 2 on, nothing tells how
+ * far it was synced. */
+START_TEST(a_crash_in_a_flush_costs_nothing_even_without_a_checksum)
+{
+    char path[PATH_BYTES];
+    for (unsigned i = 0; i < 5; i++) {
+        bool is_torn = i != 0 && i != 2;
+        set_up();
+        make_sum_relative(1);
+        off_t bytes = manifest_boundary(0);
+        is_crashing = true;
+        write_version(0, 0, KEYS, 3);
+        is_crashing = false;
+        cut_manifest(bytes + (is_torn ? 10 : 0));
+        if (i == 4) /* the file's length has reached the disk, and a part of its data has not */
+            cut_manifest(bytes + 1000);
+        if (i >= 2)
+            (void)removexattr(manifest_path(path), JOURNAL_SYNCED_ATTRIBUTE);
+        struct rebuild_result result = recover(i == 2 ? REBUILD_ANYWAY : REBUILD_IF_DUE);
+        ck_assert(result.is_done == (i >= 2 || (is_torn && !has_attributes())));
+        ck_assert_uint_eq(result.incomplete_count, 0);
+        ck_assert(state_of(0).committed.lsn == 3 && has(CN_FAMILY_SESSIONS, cn_key_session(0, 3)));
+        expect(1, true, false, "xxxx");
+        tear_down();
+    }
+}
+END_TEST
+
+START_TEST(a_guessed_list_of_files_does_not_count_without_a_checksum)
+{
+    set_up();
+    make_sum_relative(1);
+    corrupt_file("MANIFEST-*");
+    ck_assert_uint_eq(recover(REBUILD_IF_DUE).incomplete_count, 1);
+    expect(0, true, false, "xxxx");
+    expect(1, false, false, "xxxx");
+    tear_down();
+}
+END_TEST
+
+static void expect_failed_start(enum err failure)
+{
+    const struct rebuild_options options = {directory, cluster, MEMORY, MEMORY, REBUILD_IF_DUE};
+    struct rebuild_result result;
+    kv_store_close(store);
+    store = NULL;
+    seal_failure = failure;
+    ck_assert_int_eq(rebuild_run(&options, &result, text, sizeof text), failure);
+    seal_failure = ERR_OK;
+    ck_assert(result.has_failed && recover(REBUILD_IF_DUE).is_done);
+    expect(0, true, false, "xxxx");
+}
+
+START_TEST(a_damaged_manifest_is_not_opened_if_its_recovery_fails)
+{
+    set_up();
+    cut_manifest(manifest_boundary(1) + 10);
+    expect_failed_start(ERR_NO_SPACE);
+    tear_down();
+}
+END_TEST
+
+START_TEST(a_store_is_not_opened_if_the_next_start_would_replace_it)
+{
+    set_up();
+    ck_assert_int_eq(rebuild_order(directory, NULL, 0), ERR_OK);
+    expect_failed_start(ERR_IO);
+    tear_down();
+}
+END_TEST
+
+START_TEST(an_old_store_that_cannot_be_removed_stops_no_recovery)
+{
+    char path[PATH_BYTES];
+    set_up();
+    for (unsigned i = 0; i < 2; i++) {
+        text_format(path, sizeof path, "%s/store.old/left/over", directory);
+        ck_assert_int_eq(directory_make(path), ERR_OK);
+        ck_assert(recover(REBUILD_ANYWAY).is_done);
+    }
+    expect(0, true, false, "xxxx");
+    tear_down();
+}
+END_TEST
+
 START_TEST(records_that_a_corrupt_block_had_replaced_become_a_gap)
 {
     char path[PATH_BYTES];
@@ -293,6 +473,12 @@ START_TEST(all_sessions_of_a_replica_expire_if_some_are_lost)
 END_TEST
 
 SUITE_MAIN("recovery", a_guessed_list_of_files_counts_as_far_as_the_checksums_confirm_it,
+           a_manifest_that_has_lost_whole_records_is_recovered,
+           a_crash_in_a_flush_costs_nothing_even_without_a_checksum,
+           a_guessed_list_of_files_does_not_count_without_a_checksum,
+           a_damaged_manifest_is_not_opened_if_its_recovery_fails,
+           a_store_is_not_opened_if_the_next_start_would_replace_it,
+           an_old_store_that_cannot_be_removed_stops_no_recovery,
            records_that_a_corrupt_block_had_replaced_become_a_gap,
            a_missing_file_is_a_gap_unless_older_records_lie_under_it,
            a_missing_file_whose_records_were_all_replaced_costs_nothing,
