@@ -28,7 +28,7 @@ struct disk_control {
 };
 
 /* On each file: how far it was written, and its size, when it was last synced. */
-#define DISK_SYNCED_NAME "user.catena.synced"
+#define DISK_SYNCED_NAME "user.chaos.synced"
 struct disk_synced {
     unsigned long long written;
     unsigned long long size;
