@@ -200,7 +200,10 @@ static void become_member(struct cn_core *core, struct cn_chain *chain, enum cn_
         become_nothing(core, chain);
         return;
     }
-    bool is_prefix = chain->role == CN_ROLE_NONE && !chain->is_complete && chain->content.is_prefix;
+    bool is_recovered =
+        chain->role == CN_ROLE_NONE && !chain->is_complete && chain->content.is_loss_accepted;
+    /* A recovery that has lost the state record cannot tell a member from half a copy. */
+    bool is_prefix = is_recovered && chain->content.is_prefix && chain->was_member;
     if (chain->role == CN_ROLE_JOINER &&
         (chain->proof.needs_values || chain->lost.has_placeholders))
         cn_proof_want(core, chain); /* the resync has met corruption */
@@ -233,7 +236,7 @@ static void become_member(struct cn_core *core, struct cn_chain *chain, enum cn_
         cn_sessions_end(chain);
     if (err != ERR_OK)
         cn_disk_failed(core, err);
-    else if (gives_up || (is_prefix && cn_is_restarted_now(chain)))
+    else if (gives_up || (is_recovered && cn_is_restarted_now(chain)))
         cn_lost_ranges_restart(core, chain, was_serving || is_prefix);
     cn_entries_trim(core, chain);
     chain->mark_due = true; /* both unasked: R9 */

@@ -79,6 +79,9 @@ static void install_row(struct cn_core *core, const struct wire_row *row)
     /* R50: what it does from now on is no part of its other half, whose row may come later. */
     if (row->splits != chain->row.splits)
         cn_twin_end(core, chain);
+    chain->was_member = false;
+    for (uint32_t i = 0; i < chain->row.members_count; i++)
+        chain->was_member = chain->was_member || chain->row.members[i].node == core->options.node;
     row_from_wire(row, &chain->row);
     cn_stored_map_row(core, chain);
     chain->row_token = core->next_token + 1; /* the next batch takes it along */

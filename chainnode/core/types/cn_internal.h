@@ -69,6 +69,7 @@ struct cn_chain {
     struct cn_lineage lineage;
     struct cn_trust trust;
     struct cn_key_log key_log;
+    bool was_member;    /* the row before this one named this node, in whichever incarnation */
     bool is_held_back;  /* the row gives this node a role, which waits for rescue.c (R62) */
     bool is_blocked;    /* corruption or a full disk stops the work that any role would wait for */
     bool is_replaying;  /* rescue.c has loaded the log of this stale copy, to apply it */

@@ -15,7 +15,8 @@ void cn_recv_give_up(struct cn_core *core, const struct cn_event *event);
 /* The chain restarts from this replica, which gives up what it lacks (R64). The loss record says
  * which ranges these are, so that snapshots outside of them stay whole (R90). `knows_its_gaps`:
  * the replica lacks nothing else up to its position, because it was in the chain until now, or
- * because a recovery has confirmed that (R136). */
+ * because a recovery has confirmed that (R136). The entry also moves a replica that has lost its
+ * position past the cuts of its snapshots. */
 void cn_lost_ranges_restart(struct cn_core *core, struct cn_chain *chain, bool knows_its_gaps);
 
 #endif

@@ -22,6 +22,7 @@ struct replica {
     struct cn_gaps gaps; /* the lost ranges, cut to these keys */
     bool is_blind;       /* one of a summed family is */
     bool is_confirmed;   /* its objects are those of its checksum */
+    bool is_prefix;      /* as in struct cn_sum_row */
     struct kv_batch *batch;
 };
 
@@ -272,9 +273,6 @@ static enum err trim_log(struct replica *replica, const struct log *log)
  * lacks, and counts the rest (R64). */
 static enum err mark_incomplete(struct replica *replica, const struct log *log)
 {
-    bool is_prefix = replica->is_confirmed && replica->state.is_complete &&
-                     !replica->state.is_syncing &&
-                     origin_compare(log->base, replica->state.committed) == 0;
     struct cn_sum_row before = {0};
     struct buf *record;
     enum err err = get_meta(replica, cn_key_sum(replica->chain), &record);
@@ -293,7 +291,7 @@ static enum err mark_incomplete(struct replica *replica, const struct log *log)
                                         .epoch = replica->state.epoch,
                                         .is_relative = true,
                                         .is_loss_accepted = true,
-                                        .is_prefix = is_prefix,
+                                        .is_prefix = replica->is_prefix,
                                         .pruned = before.pruned});
     return err;
 }
@@ -357,6 +355,23 @@ static enum err judge(struct replica *replica, const struct log *log, bool *ret_
     return err;
 }
 
+/* R136. The objects are as they were at some position, if the damage has spared them and the log,
+ * or if the checksum says so. */
+static enum err find_prefix(struct replica *replica, const struct log *log, bool has_state)
+{
+    const struct kv_losses *losses = kv_rebuild_losses(replica->recovery->rebuild);
+    struct buf *gaps;
+    enum err err = get_meta(replica, cn_key_gaps(replica->chain), &gaps);
+    bool is_spared = !losses->has_lost_writes && !losses->is_guess && gaps == NULL &&
+                     !has_summed_gap(replica) && !has_gap(replica, CN_FAMILY_PENDING);
+    bool is_confirmed =
+        replica->is_confirmed && origin_compare(log->base, replica->state.committed) == 0;
+    bool was_incomplete = has_state && (!replica->state.is_complete || replica->state.is_syncing);
+    replica->is_prefix = (is_spared || is_confirmed) && !was_incomplete;
+    buf_unref(gaps);
+    return err;
+}
+
 /* If no order can name them all, waiting for one is in vain. */
 static void note_unread(struct recovery *recovery, uint32_t chain)
 {
@@ -384,6 +399,8 @@ static enum err mark_replica(struct replica *replica)
         err = read_log(replica, &log);
     if (err == ERR_OK)
         err = judge(replica, &log, &may_lack_writes);
+    if (err == ERR_OK)
+        err = find_prefix(replica, &log, has_state);
     if (err != ERR_OK)
         return err;
     if (recovery->may_refuse && order == NULL && has_summed_gap(replica))

@@ -37,6 +37,9 @@ needs_command() { # WHAT
     "$catena" admin chain-restart-from all 1 --yes >/dev/null || die "chain-restart-from"
     healthy
     is_same >/dev/null || die "$1: the objects are not what went in"
+    rm -rf "$work/kept"
+    { "$catena" cp -r --quiet catena:data@before/in "$work/kept" && diff -r "$work/before" "$work/kept"; } ||
+        complain "$1: the snapshot is not whole"
     say "$1"
 }
 
@@ -74,8 +77,6 @@ if [ "$2" = alone ]; then
     stop_all
     flip "$work"/node-1/store/journal/*.journal 10
     needs_command "a corrupt WAL"
-    { "$catena" cp -r --quiet catena:data@before/in "$work/kept" && diff -r "$work/before" "$work/kept"; } ||
-        complain "a snapshot that the checksums confirm is not whole"
     stop_all
     tables_of 1 meta | xargs rm
     needs_command "the states of all replicas missing"

@@ -438,6 +438,19 @@ START_TEST(an_incomplete_replica_is_a_prefix_only_if_its_checksum_confirms_it)
 }
 END_TEST
 
+START_TEST(a_replica_without_its_state_is_a_prefix_only_if_its_objects_are_spared)
+{
+    set_up();
+    lose("objects", 2);
+    for (unsigned i = 0; i < 3; i++)
+        lose("meta", 0);
+    recover(REBUILD_ANYWAY);
+    ck_assert(!is_prefix(0));
+    ck_assert(is_prefix(1));
+    tear_down();
+}
+END_TEST
+
 START_TEST(records_whose_entry_in_meta_is_lost_get_a_new_one)
 {
     set_up();
@@ -483,6 +496,7 @@ SUITE_MAIN("recovery", a_guessed_list_of_files_counts_as_far_as_the_checksums_co
            a_missing_file_is_a_gap_unless_older_records_lie_under_it,
            a_missing_file_whose_records_were_all_replaced_costs_nothing,
            a_damaged_wal_leaves_no_replica_complete,
+           a_replica_without_its_state_is_a_prefix_only_if_its_objects_are_spared,
            an_incomplete_replica_is_a_prefix_only_if_its_checksum_confirms_it,
            records_whose_entry_in_meta_is_lost_get_a_new_one,
            all_sessions_of_a_replica_expire_if_some_are_lost)
