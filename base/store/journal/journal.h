@@ -27,10 +27,10 @@
  * missing one had been on stable storage: then the journal is refused, never cut short. So it is if
  * the place of the next record cannot be read. Bad blocks behind that place do not matter.
  *
- * Zeros or a truncation may take the last records together with all that tells of them. So with
- * each mark, an extended attribute of the file gets the sequence that is on stable storage. It is
- * never synced, and whatever survives of it is true; a file system without such attributes says
- * nothing.
+ * Zeros or a truncation may take the last records together with all that tells of them. So when
+ * the journal is idle, an extended attribute of the file gets the sequence that is on stable
+ * storage. It is never synced, and whatever survives of it is true; a file system without such
+ * attributes says nothing.
  *
  * One thread at a time. A failed write or sync is latched: what the disk holds after it is not
  * known. */

@@ -29,7 +29,8 @@ struct journal {
     uint64_t unfit;   /* the files of the segments up to this one are not used again */
     uint64_t sequence;
     uint64_t synced;
-    uint64_t end; /* behind the last record */
+    uint64_t attested; /* what an attribute has last said of `synced` */
+    uint64_t end;      /* behind the last record */
     uint64_t written_bytes;
     bool is_marked; /* the last record is a mark, or the first of the segment */
     int fd;         /* -1: none yet */
@@ -174,15 +175,24 @@ uint64_t journal_next_place(const struct journal *journal)
     return journal_aligned(journal->end) + JOURNAL_HEADER_BYTES;
 }
 
+/* Also behind records that are not synced: on a node, the last ones seldom are. */
+static void attest(struct journal *journal)
+{
+    if (journal->is_marked || journal->attested == journal->synced)
+        return;
+    uint8_t synced[8];
+    journal->attested = journal->synced;
+    bytes_put_u64(synced, journal->synced);
+    (void)fsetxattr(journal->fd, JOURNAL_SYNCED_ATTRIBUTE, synced, sizeof synced, 0);
+}
+
 enum err journal_mark(struct journal *journal)
 {
     uint64_t place = 0;
+    attest(journal);
     if (journal->is_marked || journal->synced != journal->sequence)
         return journal->latched;
     journal->is_marked = true;
-    uint8_t synced[8];
-    bytes_put_u64(synced, journal->synced);
-    (void)fsetxattr(journal->fd, JOURNAL_SYNCED_ATTRIBUTE, synced, sizeof synced, 0);
     return append(journal, JOURNAL_MARK, slice_of(NULL, 0), &place);
 }
 
@@ -190,6 +200,7 @@ enum err journal_mark(struct journal *journal)
 void journal_trim(struct journal *journal)
 {
     uint64_t next = journal_aligned(journal->end);
+    attest(journal);
     if (journal->latched == ERR_OK && next % PAGE_BYTES == 0)
         (void)!ftruncate(journal->fd, (off_t)next);
 }

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/xattr.h>
 #include <unistd.h>
 
 #include "base/buf.h"
@@ -176,6 +177,28 @@ START_TEST(after_a_mark_damage_to_the_last_record_is_told_too)
     uint8_t byte = byte_at(2, bytes - 10) ^ 1;
     write_at(2, bytes - 10, &byte, 1);
     ck_assert_int_eq(read_all(&last, &end), ERR_CORRUPT);
+    temp_directory_remove(root);
+}
+END_TEST
+
+START_TEST(an_idle_journal_vouches_for_its_synced_records_although_others_follow)
+{
+    const struct journal_end nothing = {0};
+    uint64_t last = 0;
+    struct journal_end end;
+    temp_directory_make(root, sizeof root);
+    bool has_attributes = setxattr(root, "user.probe", "", 0, 0) == 0;
+    struct journal *journal = begin(&nothing);
+    off_t first = (off_t)journal_next_place(journal);
+    append(journal, 2, true);
+    off_t synced = (off_t)journal_next_place(journal);
+    append(journal, 3, false);
+    ck_assert_int_eq(journal_mark(journal), ERR_OK);
+    journal_free(journal);
+    ck_assert_int_eq(truncate(path_of(1), synced), 0);
+    ck_assert_int_eq(read_all(&last, &end), ERR_OK);
+    ck_assert_int_eq(truncate(path_of(1), first), 0);
+    ck_assert_int_eq(read_all(&last, &end), has_attributes ? ERR_CORRUPT : ERR_OK);
     temp_directory_remove(root);
 }
 END_TEST
@@ -354,6 +377,7 @@ int main(void)
     tcase_add_test(tcase, records_of_an_older_life_of_a_file_are_none);
     tcase_add_test(tcase, a_flipped_bit_is_told_unless_it_is_in_the_last_record);
     tcase_add_test(tcase, after_a_mark_damage_to_the_last_record_is_told_too);
+    tcase_add_test(tcase, an_idle_journal_vouches_for_its_synced_records_although_others_follow);
     tcase_add_test(tcase, what_was_never_synced_may_be_torn_anywhere);
     tcase_add_loop_test(tcase, a_segment_that_is_missing_or_short_is_told, 0, 6);
     tcase_add_test(tcase, newest_segments_that_are_missing_are_told);
