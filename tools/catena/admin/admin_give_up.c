@@ -58,8 +58,8 @@ static enum cli_exit give_up(struct cli *cli, const struct catena_damaged_list *
         return cli_error(
             cli, CLI_USAGE,
             "admin give-up removes the lost records for good, and stale replicas that "
-            "may have older ones are overwritten. Start every node that is down first; "
-            "if that does not help, add --yes");
+            "may have older ones are overwritten. Start every node that is down first. "
+            "If that does not help, catena salvage can export what is left; then add --yes");
     for (uint32_t chain = 0; chain < chain_count && !is_dry_run; chain++) {
         if (!chain_list_has(chains, chain) || !has_lost_records(list, chain))
             continue;
@@ -67,6 +67,8 @@ static enum cli_exit give_up(struct cli *cli, const struct catena_damaged_list *
         if (status != CATENA_OK)
             return cli_status_error(cli, status, NULL, "admin give-up: chain %" PRIu32, chain);
         cli_done(cli, "the lost records of chain %" PRIu32 " are given up", chain);
+        if (!cli->is_json && !cli->is_quiet)
+            (void)printf("chain %" PRIu32 ": the lost records are given up\n", chain);
     }
     if (cli->is_json)
         print_json(list, chains, chain_count, is_dry_run ? "planned" : "done");

@@ -373,7 +373,7 @@ static enum cli_exit report(const struct restore *restore)
         return cli_error(
             cli, CLI_CORRUPT, "the restore is incomplete, because data is lost: %s",
             restore->comparison.is_partial
-                ? "see above, and catena admin damaged"
+                ? "see above for what is missing"
                 : "start any node that is down, or restore what is left with --partial");
     if (copy->exit != CLI_OK)
         return cli_error(cli, copy->exit,
