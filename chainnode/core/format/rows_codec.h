@@ -13,7 +13,7 @@ struct cn_key cn_key_chunk(uint32_t chain, struct id128 id, uint32_t index);
 struct cn_key cn_key_session(uint32_t chain, uint64_t session);
 struct cn_key cn_key_outcome(uint32_t chain, uint64_t session, uint64_t seq);
 struct cn_key cn_key_pending(uint32_t chain, uint64_t lsn);
-/* As a session floor: every session that was opened before this process began has expired (R137).
+/* As a session floor: each head takes the sessions that were issued before it for expired (R137).
  */
 #define CN_SESSION_FLOOR_ALL UINT64_MAX
 bool cn_state_row_decode(struct slice value, struct cn_state_row *ret_row);

@@ -81,12 +81,6 @@ enum err cn_sessions_accept(struct cn_core *core, struct cn_chain *chain)
     if (err != ERR_OK)
         return err;
     chain->are_sessions_accepted = true;
-    /* Only while it is alone: the floors of a chain's replicas have to stay equal. */
-    if (chain->session_floor == CN_SESSION_FLOOR_ALL && chain->row.members_count == 1 &&
-        chain->row.joiner.node == 0 && core->next_session != 0) {
-        chain->session_floor = core->next_session - 1;
-        chain->is_state_dirty = true;
-    }
     chain->session_floor_accepted = chain->session_floor;
     chain->floor_check_beat = 0;
     chain->sessions_accepted = 0;

@@ -132,7 +132,8 @@ enum err give_up(void)
 const struct wire_damage_listed *list_damage(uint32_t node)
 {
     struct wire_message message = {.type = WIRE_DAMAGE_LIST};
-    message.u.damage_list = (struct wire_damage_list){.request = ++world->next_request};
+    message.u.damage_list =
+        (struct wire_damage_list){.request = ++world->next_request, .wants_names = true};
     world_client(world, node, OPERATOR, &message);
     return &expect_reply(message.u.damage_list.request, WIRE_DAMAGE_LISTED)->u.damage_listed;
 }
