@@ -401,6 +401,8 @@ static struct salvage_bound bound_of(struct walk *walk, uint64_t first, struct s
     for (size_t at = NAME_OFFSET;
          at < key.length && length < BOUND_KEY_BYTES && (first == 0 || key.data[at] != 0); at++)
         name[length++] = (uint8_t)(key.data[at] - (first == 0 ? 0 : 1));
+    if (first == 0 && length > 0 && name[length - 1] == 0) /* the bound right after a key */
+        length--;
     return (struct salvage_bound){bucket_of(walk, bucket)->name, slice_of(name, length)};
 }
 

@@ -101,6 +101,16 @@ START_TEST(a_stale_replica_fills_only_the_lost_range)
 }
 END_TEST
 
+START_TEST(a_gap_that_ends_right_after_a_key_is_bounded_by_that_key)
+{
+    put("c", "1");
+    settle();
+    lose_range(1, "b", "c");
+    lose_named_record(1, "c");
+    ck_assert_str_eq(salvaged("1"), "~0[b,c]");
+}
+END_TEST
+
 START_TEST(ranges_that_members_have_lost_in_different_places_cost_nothing)
 {
     put("a", "1");
@@ -418,6 +428,7 @@ int main(void)
         the_rest_of_a_damaged_map_still_names_the_buckets,
         an_empty_chain_is_no_gap,
         a_stale_replica_fills_only_the_lost_range,
+        a_gap_that_ends_right_after_a_key_is_bounded_by_that_key,
         ranges_that_members_have_lost_in_different_places_cost_nothing,
         a_record_that_vanished_unnoticed_is_found_by_the_checksum,
         a_confirmed_replica_outranks_a_damaged_one_at_its_position,

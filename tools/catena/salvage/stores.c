@@ -78,7 +78,7 @@ static enum cli_exit open_store(struct stores *stores, const struct sources *sou
     progress_clear(&report->progress);
     if (err == ERR_OK) {
         add(stores, reader, node, !is_own);
-        if (kv_recover_losses(reader)->text[0] != '\0')
+        if (is_own && kv_recover_losses(reader)->text[0] != '\0')
             cli_note(report->cli, "%s is damaged: %s", path, kv_recover_losses(reader)->text);
     } else if (err == ERR_NO_SPACE) {
         exit = cli_error(report->cli, CLI_NO_SPACE,
