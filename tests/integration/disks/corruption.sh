@@ -333,7 +333,10 @@ late_donor() {
         exits 0 rm "data/in/$i"
         rm "$work/in/$i"
     done
+    stop node-1 # it would repair the file from its cache
     corrupt 1 120 sst
+    start_small 1
+    until_true 60 "the chain serves again" "$catena" stat data/z-newer
     exits 8 admin scrub 1 --wait
     until_true 120 "the records are lost" lists_lost_records
     exits 0 ls data/in/10

@@ -67,7 +67,8 @@ repaired "a small value of the middle" "$node"
 node=$(node_of small-1 tail)
 for i in 1 2 3 4 5; do rot "$node" "small-$i" sst; done
 repaired "a table file of the tail" "$node"
-grep -q store_written_anew "$work/node-$node.log" || complain "the table was not replaced"
+# The running node rewrites the file if it has the blocks in its cache.
+grep -qE 'store_written_anew|scrub_file_rewritten' "$work/node-$node.log" || complain "the table was not replaced"
 
 node=$(node_of small-2 head)
 stop "node-$node"
