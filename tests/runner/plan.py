@@ -47,7 +47,7 @@ def all_three(cores):
 
 # The slowest tests under each sanitizer. Only --long runs them there.
 SLOW_ASAN = (
-    "^(test_kv_(.*journal|clone|divided|full_disk|torn|values_(collect|counts))|test_(cl|raft)_random"
+    "^(test_kv_(.*journal|outdated|divided|full_disk|torn|values_(collect|counts))|test_(cl|raft)_random"
     "|cm_(command|jobs|keys|moves|old_copies|patience|walk)|base_map|gw_lifecycle_scan|placement_rebalance"
     "|chain_(catch_up|difference|jobs|join_disks|multi_faults|multipart|quota|random|rescue|split|sums)"
     "|chain_(chunk_repair|join|locks|old_copies|reconfigure)|cm_(bucket_snapshots|placement|publish)"
@@ -55,7 +55,7 @@ SLOW_ASAN = (
 )
 SLOW_TSAN = (
     "^test_(frame|secure|transport_tls|client_(multipart|objects)|rebuild)$"
-    "|^test_kv_(clone|divided|full_disk|torn|journal|journal_held|values_(collect|counts)"
+    "|^test_kv_(outdated|divided|full_disk|torn|journal|journal_held|values_(collect|counts)"
     "|(ranges|rebuild|rocksdb|rotten|values|values_crash)_journal)$"
 )
 
