@@ -36,7 +36,7 @@ ban '^tests/(unit|scenario|sim|fuzz|lib)/' 'sleep|usleep|nanosleep|nng_msleep' '
 
 # R132: nodes and masters neither discard the result of a read, nor read past the note of failures.
 if sources '*.c' | grep -E '^(chainnode|config_master)/' |
-    xargs -r grep -nHE '(\(void\)|^    )(kv_get|kv_get_head|kv_scan_end)\(|ops->(get|get_head|iterator_next|iterator_err)\('; then
+    xargs -r grep -nHE '(\(void\)|^    )(kv_get|kv_get_head|kv_scan_end)\(|ops->(get|get_head|iterator_next|iterator_err)\(' | grep .; then
     echo "    instead: the functions of base/kv.h, and use their results; kv_scan_abandon() if corruption does not matter"
     bad=1
 fi
