@@ -186,10 +186,13 @@ static enum err verify_journal(struct kv_store *store, uint64_t *bytes)
 }
 
 /* The checkpoint takes the spare file for the new segment, and makes a damaged one the spare. */
+/* Not kv_store_flush: that appends to the damaged segment first, perhaps in its bad sector. */
 static enum err rewrite_journal(struct kv_store *store)
 {
     kv_journal_drop_spare(store->journal);
-    enum err err = kv_store_flush(store, NULL, 0);
+    (void)pthread_mutex_lock(&store->writing);
+    enum err err = kv_journal_flush(store->journal, NULL, 0);
+    (void)pthread_mutex_unlock(&store->writing);
     kv_journal_drop_spare(store->journal);
     return err;
 }

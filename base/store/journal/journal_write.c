@@ -291,8 +291,10 @@ static enum err begin_failed(struct journal *journal, int number)
 }
 
 /* After the successor has its name, or a crash in between would look like its loss; and before it
- * takes an update. A full disk may refuse the seal: deletions have to go on all the same. */
-static enum err seal(struct journal *journal, bool *ret_is_sealed)
+ * takes an update. A full disk may refuse the seal: deletions have to go on all the same. So may
+ * a bad sector, since the kernel reads a page before it changes a part: that does not matter in a
+ * segment that is about to be dropped. */
+static enum err seal(struct journal *journal, bool is_dropped, bool *ret_is_sealed)
 {
     struct journal_header header = {
         .kind = JOURNAL_SEAL,
@@ -301,6 +303,11 @@ static enum err seal(struct journal *journal, bool *ret_is_sealed)
         .synced = journal->synced,
     };
     int number = write_record(journal, journal->fd, &header, slice_of(NULL, 0));
+    if (number == EIO && is_dropped) {
+        journal->unfit = journal->segment;
+        *ret_is_sealed = false;
+        return ERR_OK;
+    }
     if (number == 0 && journal->system.fdatasync(journal->fd) != 0)
         number = errno;
     *ret_is_sealed = number == 0;
@@ -333,7 +340,7 @@ static enum err begin_segment(struct journal *journal, int directory, uint64_t o
     enum err err = ERR_OK;
     bool is_sealed = false;
     if (journal->fd >= 0) {
-        err = seal(journal, &is_sealed);
+        err = seal(journal, header.oldest == header.segment, &is_sealed);
         close(journal->fd);
     }
     journal->fd = fd;

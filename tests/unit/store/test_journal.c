@@ -308,9 +308,11 @@ START_TEST(the_unsealed_segment_that_a_start_finds_is_dropped_for_good)
 }
 END_TEST
 
+static int seal_errno = ENOSPC;
+
 static ssize_t refuse_seals(int fd, const struct iovec *pieces, int piece_count, off_t offset)
 {
-    errno = ENOSPC;
+    errno = seal_errno;
     return offset == 0 ? pwritev(fd, pieces, piece_count, offset) : -1;
 }
 
@@ -325,6 +327,23 @@ START_TEST(a_segment_that_a_full_disk_left_unsealed_is_dropped_for_good)
     ck_assert_int_eq(journal_begin(journal, 0, slice_of_text("rows"), &place), ERR_OK);
     ck_assert(!is_first_name_durable);
     journal_free(journal);
+    temp_directory_remove(root);
+}
+END_TEST
+
+START_TEST(a_bad_sector_under_the_seal_matters_only_in_a_segment_that_is_still_needed)
+{
+    const struct journal_system bad = {.pwritev = refuse_seals, .fdatasync = fdatasync};
+    uint64_t place = 0;
+    seal_errno = EIO;
+    temp_directory_make(root, sizeof root);
+    struct journal *journal = journal_new(root, SEGMENT_BYTES, &(struct journal_end){0}, &bad);
+    ck_assert_int_eq(journal_begin(journal, 0, slice_of_text("rows"), &place), ERR_OK);
+    ck_assert_int_eq(journal_begin(journal, 0, slice_of_text("rows"), &place), ERR_OK);
+    ck_assert(!is_first_name_durable);
+    ck_assert_int_eq(journal_begin(journal, 2, slice_of_text("rows"), &place), ERR_DISK_LOST);
+    journal_free(journal);
+    seal_errno = ENOSPC;
     temp_directory_remove(root);
 }
 END_TEST
@@ -383,6 +402,8 @@ int main(void)
     tcase_add_test(tcase, newest_segments_that_are_missing_are_told);
     tcase_add_test(tcase, the_unsealed_segment_that_a_start_finds_is_dropped_for_good);
     tcase_add_test(tcase, a_segment_that_a_full_disk_left_unsealed_is_dropped_for_good);
+    tcase_add_test(tcase,
+                   a_bad_sector_under_the_seal_matters_only_in_a_segment_that_is_still_needed);
     tcase_add_test(tcase, a_directory_without_segments_is_no_empty_journal);
     tcase_add_test(tcase, a_page_is_written_whole_before_a_part_of_it_is);
     suite_add_tcase(suite, tcase);
