@@ -490,9 +490,10 @@ static uint64_t list_lost(unsigned objects)
     unsigned seen = 0;
     uint64_t pieces = 0;
     do {
-        struct wire_message list = {
-            .type = WIRE_DAMAGE_LIST,
-            .u.damage_list = {++world->next_request, page.chain, page.upload}};
+        struct wire_message list = {.type = WIRE_DAMAGE_LIST,
+                                    .u.damage_list = {.request = ++world->next_request,
+                                                      .chain = page.chain,
+                                                      .upload = page.upload}};
         world_client(world, 1, 1, &list);
         page = expect_reply(world->next_request, WIRE_DAMAGE_LISTED)->u.damage_listed;
         for (uint32_t i = 0; i < page.items_count; i++) {
