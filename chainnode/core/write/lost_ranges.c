@@ -301,7 +301,8 @@ void cn_lost_ranges_restart(struct cn_core *core, struct cn_chain *chain, bool k
     const struct cn_lost_records *lost = &chain->lost;
     bool is_explained = knows_its_gaps && !cn_losses_are_unbounded(chain) &&
                         (lost->is_bounded || !chain->proof.is_rotten);
-    if (core->features < FEATURES_LOSSES)
+    bool has_news = is_explained || cn_losses_are_open(chain);
+    if (core->features < FEATURES_LOSSES || (!has_news && knows_its_gaps))
         return;
     struct cn_losses losses;
     cn_losses_copy(chain->id, &chain->losses, &losses);
