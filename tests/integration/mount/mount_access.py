@@ -102,14 +102,15 @@ class User(unittest.TestCase):
         self.addCleanup(run, "umount", "-l", target)
 
     def setUp(self):
-        """/dev/fuse and /etc/fuse.conf as a distribution has them, whatever this machine has; only the test sees that.
+        """The devices and /etc/fuse.conf as a distribution has them, whatever this machine has; only the test sees that.
         The programs are copied, for the user may have no way to where they were built."""
         self.home = new_directory("home")
         run("mount", "-t", "tmpfs", "-o", f"mode=755,uid={self.UID}", "home", self.home)
         self.addCleanup(run, "umount", "-l", self.home)
-        os.mknod(self.home / "fuse", stat.S_IFCHR, os.stat("/dev/fuse").st_rdev)
-        os.chmod(self.home / "fuse", 0o666)
-        self.bind(self.home / "fuse", "/dev/fuse")
+        for device in ("fuse", "null"):
+            os.mknod(self.home / device, stat.S_IFCHR, os.stat(f"/dev/{device}").st_rdev)
+            os.chmod(self.home / device, 0o666)
+            self.bind(self.home / device, f"/dev/{device}")
         (self.home / "fuse.conf").touch()
         if Path("/etc/fuse.conf").exists():
             self.bind(self.home / "fuse.conf", "/etc/fuse.conf")
