@@ -315,8 +315,11 @@ START_TEST(a_compaction_that_failed_is_tried_again)
 }
 END_TEST
 
+/* On a small disk the levels are small too, and RocksDB would compact these tombstones by itself.
+ */
 START_TEST(what_was_deleted_before_a_restart_is_found)
 {
+    resize_disk("size=128g");
     store_mib(16);
     change(RECORDS, 0, 16 * PER_MIB, 2, false);
     reopen();
