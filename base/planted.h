@@ -118,6 +118,31 @@
     X(R41_ROTTEN_ANSWERS, "R41", "chain", "a member whose rows are rotten answers reads")          \
     X(R42_ABSENT_THOUGH_ROTTEN, "R42", "chain", "a rotten last copy says that something is not there") \
     X(R45_HASH_NOT_COMPARED, "R45", "chain", "a joiner takes its own rows of a range for those of the source") \
+    X(R38_SUM_NOT_ADJUSTED, "R38", "chain", "the replica checksum keeps a record that an entry has replaced") \
+    X(R38_OLD_SUM_BELIEVED, "R38", "chain", "a replica checksum that was stored at another position is used") \
+    X(R43_STALL_IGNORED, "R43", "master", "a replica whose disk has stalled stays in its chains") \
+    X(R43_SHARED_DISK_IGNORED, "R43", "master", "a stalled replica is removed although no other disk has stored anything") \
+    X(R44_DELETED_TOO_EARLY, "R44", "master", "a stale replica is deleted while its chain lacks a replica") \
+    X(R47_OLD_MASTERS_OBEYED, "R47", "chain", "a node obeys masters of a lower cluster generation") \
+    X(R48_EPOCH_NOT_STORED, "R48", "chain", "a tail commits in an epoch whose configuration is not on its disk") \
+    X(R53_CHUNKS_SHARED, "R53", "chain", "replacing a key's record releases the chunks of its version") \
+    X(R61_IDS_FROM_BACKUP, "R61", "master", "restored masters continue from the counters of the backup") \
+    X(R64_LIVE_CHAIN_RESTARTED, "R64", "master", "a chain is restarted although a live replica lacks nothing") \
+    X(R64_LOSS_NOT_GIVEN_UP, "R64", "chain", "a replica that restarts its chain keeps waiting for its lost records") \
+    X(R97_NOT_QUEUED, "R97", "chain", "a put under a coding policy gets no QUEUED record") \
+    X(R103_OLD_CLIENT_SERVED, "R103", "chain", "a client that knows no stubs is told to fetch coded chunks") \
+    X(R103_LOSS_NOT_LISTED, "R103", "chain", "an object whose stripes cannot be read is not listed as damaged") \
+    X(R120_SENT_AGAIN, "R120", "client", "a slow server gets a second copy of a request") \
+    X(R121_READ_AGAIN, "R121", "chain", "a holder reads a fragment for each copy of a request") \
+    X(R122_OLD_SCAN_APPLIED, "R122", "chain", "a scan counts for a chain whose epoch has changed") \
+    X(R123_OLD_SCAN_SHARED, "R123", "chain", "a listing shares a scan that began before its writes") \
+    X(R126_MANIFEST_NOT_VERIFIED, "R126", "chain", "a node sends an excerpt of a corrupt manifest") \
+    X(R127_PREFIX_NOT_CHECKED, "R127", "chain", "a successor completes an append from any bytes that it has") \
+    X(R128_RUNNING_TIME_COUNTS, "R128", "chain", "a time that is not committed ends a retention") \
+    X(R129_STAMP_IGNORED, "R129", "master", "a gateway gets the changes since a position of another history") \
+    X(R130_NO_DEFAULT_FLOOR, "R130", "master", "the default write floor does not apply") \
+    X(R141_LOSS_NOT_MARKED, "R141", "master", "a snapshot that a node reports as damaged is listed as intact") \
+    X(R162_SILENCE_IS_HEALTH, "R162", "master", "a new leader vouches for nodes that have not reported to it") \
     X(R46_COUNT_IGNORED, "R46", "chain", "a bucket is listed with fewer objects than were counted") \
     X(R46_ZERO_NOT_CONFIRMED, "R46", "chain", "a listing skips a chain whose count record is lost") \
     X(R46_UNCOUNTED_SKIPPED, "R46", "chain", "a listing skips a chain that has no counts")         \

@@ -147,6 +147,8 @@ enum {
     WIRE_REPORT_SEEKS = 4096u,   /* the sender lacks records that a stale replica may have (R144) */
     WIRE_REPORT_SPARE = 8192u,   /* the head of this epoch needs nothing of the sender's replica */
     WIRE_REPORT_UNSPLIT = 16384u, /* the sender's stale replica has missed a split */
+    /* With ROTTEN: only because the node has lost files of values, of whichever chains (R62). */
+    WIRE_REPORT_UNCHECKED = 32768u,
 };
 
 /* What an item of DAMAGE_LISTED is. */
