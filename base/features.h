@@ -147,6 +147,9 @@
 /* A node stores the keys of lost ranges that it has found in its value log (D164). */
 #define FEATURES_LOGGED_NAMES 10u
 
+/* Leader terms have random ids, which the masters' log and the nodes' maps record (R152). */
+#define FEATURES_TERM_IDS 10u
+
 /* What this build can do. */
 #define FEATURES_KNOWN 10u
 

@@ -340,6 +340,11 @@
     X(R131_UNREADABLE_IS_ABSENT, "R131", "chain", "the records of a block that cannot be read count as absent") \
     X(R132_SHORTAGE_NOT_NOTED, "R132", "chain", "a step goes on after a read has failed for lack of descriptors") \
     X(R142_SUCCESSOR_IGNORED, "R142", "chain", "a deletion copies a value onto a successor without space") \
+    X(R152_INDEX_ONLY, "R152", "master", "a node's map passes if the masters have reached its version") \
+    X(R152_NOT_CHECKED, "R152", "master", "the masters admit a node whatever map it has") \
+    X(R153_OTHERS_ORDERED, "R153", "master", "rolled-back masters go on with the nodes that cannot tell") \
+    X(R153_ROW_RELAYED, "R153", "chain", "a node takes configurations from a peer of another history") \
+    X(R153_HIGHEST_RESTORED, "R153, R47", "master", "a restore prefers the higher version of rolled-back masters") \
     X(RAFT_OLD_TERM_COMMIT, "Raft 5.4.2", "raft", "an entry of an older term is committed by counting")
 /* clang-format on */
 

@@ -151,6 +151,13 @@ enum {
     WIRE_REPORT_UNCHECKED = 32768u,
 };
 
+/* What a BEAT_REPLY says about the masters' history (R152). */
+enum wire_history {
+    WIRE_HISTORY_UNCHECKED, /* an older release, a restore, or a node that is not admitted yet */
+    WIRE_HISTORY_SHARED,    /* nothing speaks against these masters */
+    WIRE_HISTORY_DIVERGED,  /* they were rolled back, or do not know the node's map */
+};
+
 /* What an item of DAMAGE_LISTED is. */
 enum wire_damaged_kind {
     WIRE_DAMAGED_UNNAMED, /* chunks whose owner the node has not looked up yet */

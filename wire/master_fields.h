@@ -81,7 +81,9 @@
     F(BOOL, is_loaded, 0) /* one of its connections was behind in the last second (R118) */        \
     F(ARRAY, single, single_report, 1) /* if there were any */                                     \
     F(BOOL, wants_time, 0) /* a request waits for the committed time to advance (R128) */          \
-    F(ARRAY, snapshot_losses, snapshot_loss, WIRE_SNAPSHOT_LOSSES_MAX) /* all that it knows */
+    F(ARRAY, snapshot_losses, snapshot_loss, WIRE_SNAPSHOT_LOSSES_MAX) /* all that it knows */     \
+    F(U64, newest_map, 0) /* version of the newest map that it stores, synced or not (R152) */     \
+    F(U64, term_id, 0)    /* of that map; 0: it has none */
 
 #define WIRE_FIELDS_beat_reply(F)                                                                  \
     F(U64, beat, 0)                                                                                \
@@ -115,7 +117,8 @@
     F(U64, repair_rate, 0)                /* with a lease: the setting `repair-rate` (D84) */      \
     F(U64, coding_rate, 0)                /* with a lease: the setting `coding-rate` */            \
     F(U64, rescued_version, 0) /* every node was `is_rescued` under this map or a later one */     \
-    F(U64, running_ms, 0)      /* the leader would commit this time if it were asked (R128) */
+    F(U64, running_ms, 0)      /* the leader would commit this time if it were asked (R128) */     \
+    F(U8, history, 0)          /* enum wire_history */
 
 /* leading master -> node (push), any master -> client (watch reply). A delta from from_version.
  * node -> master that is being restored: the map on its disk; version 0: it has none. */
@@ -143,7 +146,8 @@
     F(U64, summary_incarnation, 0) /* from a node: of its process that stored the summary */       \
     F(ARRAY, snapshots, map_snapshot, BOUND_ROWS_PER_MESSAGE)     /* to and from nodes only */     \
     F(ARRAY, snapshot_gaps, snapshot_gap, WIRE_SNAPSHOT_GAPS_MAX) /* page 0 of a complete map */   \
-    F(ARRAY, groups, group, BOUND_ROWS_PER_MESSAGE)               /* to and from nodes only */
+    F(ARRAY, groups, group, BOUND_ROWS_PER_MESSAGE)               /* to and from nodes only */     \
+    F(U64, term_id, 0) /* of the leader that committed `version` (R152); 0: not known */
 
 /* leading master -> a removed member only: the removal is decided (R28). It leaves at once. */
 #define WIRE_FIELDS_decided(F) F(STRUCT, row, row)

@@ -501,7 +501,9 @@ static inline bool origin_is_none(struct origin a)
     F(U8, spare, 0) /* with `full`: enum wire_spare */
 
 /* Any process -> one with an older row: active rows only (R5, R28). */
-#define WIRE_FIELDS_rows(F) F(ARRAY, rows, row, BOUND_ROWS_PER_MESSAGE)
+#define WIRE_FIELDS_rows(F)                                                                        \
+    F(ARRAY, rows, row, BOUND_ROWS_PER_MESSAGE)                                                    \
+    F(U64, term_id, 0) /* of the sender's map (R153) */
 /* Asks a peer for its row of a chain (R3: "makes the receiver fetch the row first"). */
 #define WIRE_FIELDS_row_ask(F) F(U32, chain, 0)
 

@@ -213,6 +213,8 @@ struct cn_core {
     uint64_t synced_map;        /* the version that is known to be on the disk */
     uint64_t founding;          /* number of the masters that are obeyed (R47) */
     uint64_t founding_stored;
+    uint64_t term_id;        /* of `stored_map` (R152); 0: it has none */
+    bool is_diverged;        /* the masters were rolled back: nothing is obeyed (R153) */
     uint32_t stored_level;   /* the highest feature level that this node was ever told */
     uint64_t summary_digest; /* of the level and summary that this process stored; 0: none yet */
 

@@ -135,6 +135,7 @@ static void apply_admin(struct cm_apply *apply, const struct cm_item *item)
     case CM_ITEM_NODE_PROFILE:
     case CM_ITEM_CHAIN_MARKS:
     case CM_ITEM_TIME:
+    case CM_ITEM_TERM:
     case CM_ITEM_SNAPSHOT_END:
     case CM_ITEM_SNAPSHOT_ADOPT:
     case CM_ITEM_SNAPSHOTS_EXPIRE:
@@ -186,6 +187,9 @@ static void apply_item(struct cm_apply *apply, const struct cm_item *item)
         break;
     case CM_ITEM_CHAIN_MARKS:
         cm_apply_chain_marks(apply, item);
+        break;
+    case CM_ITEM_TERM:
+        cm_terms_begin(&apply->state->terms, item->u.term_id, apply->state->applied);
         break;
     case CM_ITEM_TIME:
         apply_time(apply, item);

@@ -152,6 +152,14 @@ struct cm_scheduler {
     struct map waiters;   /* by bucket id: those with a snapshot that is due */
 };
 
+/* What ties this leader to the masters' history (R152, R153, timeline.c). */
+struct cm_timeline {
+    bool is_elected;   /* Raft made this master the leader; it acts as one unless rolled back */
+    uint64_t term_id;  /* that its commands carry; 0: the next command gets a new one */
+    uint64_t heard_us; /* when a node was last heard; 0: not since the id was drawn in silence */
+    uint64_t proposal; /* id of the proposal to declare the masters rolled back, 0: none */
+};
+
 struct cm_core {
     struct cm_options options;
     struct prng prng;
@@ -251,6 +259,7 @@ struct cm_core {
     struct cm_split_book split;
     struct cm_quotas quotas;
     struct cm_time_book time;
+    struct cm_timeline timeline;
     struct cm_hold holds[BOUND_SNAPSHOT_HOLDS];
     uint32_t hold_count;
     struct map snapshot_losses; /* node id -> its last report (snapshots/losses.h) */

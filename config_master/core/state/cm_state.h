@@ -22,6 +22,7 @@
 #include "config_master/core/state/change_log.h"
 #include "config_master/core/state/command.h"
 #include "config_master/core/state/single_writes.h"
+#include "config_master/core/state/terms.h"
 #include "config_master/core/state/trust.h"
 #include "wire/access_key.h"
 #include "wire/admin.h"
@@ -255,6 +256,7 @@ struct cm_state {
     struct cm_snapshots snapshots;
     struct cm_groups groups;
     struct cm_single_writes single;
+    struct cm_terms terms;
     struct cm_change_log key_log;    /* not in snapshots */
     struct cm_change_log bucket_log; /* not in snapshots */
 };

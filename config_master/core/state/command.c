@@ -364,6 +364,9 @@ static void item_body_write(struct cm_writer *writer, const struct cm_item *item
     case CM_ITEM_SINGLE_WRITES:
         cm_write_long_bytes(writer, item->u.single_writes);
         break;
+    case CM_ITEM_TERM:
+        cm_write_u64(writer, item->u.term_id);
+        break;
     case CM_ITEM_TIME:
         cm_write_u64(writer, item->u.time.from_ms);
         cm_write_u64(writer, item->u.time.to_ms);
@@ -584,6 +587,10 @@ static void item_body_read(struct cm_reader *body, struct cm_item *item)
     case CM_ITEM_SINGLE_WRITES:
         single_writes_read(body, item);
         break;
+    case CM_ITEM_TERM:
+        item->u.term_id = cm_read_u64(body);
+        body->failed = body->failed || item->u.term_id == 0;
+        break;
     case CM_ITEM_TIME:
         item->u.time.from_ms = cm_read_u64(body);
         item->u.time.to_ms = cm_read_u64(body);
@@ -623,7 +630,7 @@ static bool is_kind(uint8_t kind)
 {
     return (kind >= CM_ITEM_REGISTER_NODE && kind <= CM_ITEM_BUCKET_VERSIONING) ||
            (kind >= CM_ITEM_CHAIN_RESTART && kind <= CM_ITEM_SINGLE_WRITES) ||
-           (kind >= CM_ITEM_CERTIFICATE_REVOKE && kind <= CM_ITEM_TIME);
+           (kind >= CM_ITEM_CERTIFICATE_REVOKE && kind <= CM_ITEM_TIME) || kind == CM_ITEM_TERM;
 }
 
 bool cm_command_next(struct cm_reader *reader, struct cm_item *ret_item)

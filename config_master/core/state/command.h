@@ -119,6 +119,7 @@ enum cm_item_kind {
     CM_ITEM_BUCKET_CODING = 47,
     CM_ITEM_GROUP = 48,
     CM_ITEM_SINGLE_WRITES = 49,
+    CM_ITEM_TERM = 57, /* this command and the following ones are of that term (R152) */
 };
 
 struct cm_item {
@@ -282,6 +283,7 @@ struct cm_item {
             struct slice name;
             struct wire_coding_policy policy;
         } bucket_coding;
+        uint64_t term_id;
         struct cm_group group;      /* with the version that it replaces */
         struct slice single_writes; /* the whole record, by cm_single_writes_write() */
     } u;

@@ -31,6 +31,7 @@ enum snapshot_format {
     SNAPSHOT_LEVEL_9 = 16,    /* the snapshots of buckets (D111) */
     SNAPSHOT_CODING = 17,     /* coding policies and groups (D128) */
     SNAPSHOT_SINGLE_WRITES = 18, /* writes on a single disk, if there were any (R130) */
+    SNAPSHOT_TERMS = 19,         /* the ids of leader terms (R152) */
 };
 
 static void write_node(struct cm_writer *writer, const struct cm_node *node)
@@ -508,6 +509,8 @@ static void read_keeping(struct cm_reader *reader, struct cm_state *state)
 
 static enum snapshot_format format_of(const struct cm_state *state)
 {
+    if (state->terms.count != 0)
+        return SNAPSHOT_TERMS;
     if (state->single.source_count != 0)
         return SNAPSHOT_SINGLE_WRITES;
     if (cm_state_has_coding(state))
@@ -599,6 +602,8 @@ struct buf *cm_state_snapshot(const struct cm_state *state)
         cm_groups_write(&writer, state);
     if (format >= SNAPSHOT_SINGLE_WRITES)
         cm_single_writes_write(&writer, &state->single);
+    if (format >= SNAPSHOT_TERMS)
+        cm_terms_write(&writer, &state->terms);
     return cm_writer_take(&writer);
 }
 
@@ -718,6 +723,8 @@ static void read_sections(struct cm_reader *reader, struct cm_state *state, uint
         cm_groups_read(reader, state);
     if (format >= SNAPSHOT_SINGLE_WRITES && !reader->failed)
         cm_single_writes_read(reader, &state->single);
+    if (format >= SNAPSHOT_TERMS && !reader->failed)
+        cm_terms_read(reader, &state->terms);
 }
 
 enum err cm_state_restore(struct slice bytes, const struct uuid *cluster, uint64_t index,
@@ -726,7 +733,7 @@ enum err cm_state_restore(struct slice bytes, const struct uuid *cluster, uint64
     struct cm_reader reader;
     cm_reader_init(&reader, bytes);
     uint8_t format = cm_read_u8(&reader);
-    if (format == 0 || format > SNAPSHOT_SINGLE_WRITES)
+    if (format == 0 || format > SNAPSHOT_TERMS)
         return reader.failed ? ERR_CORRUPT : ERR_UNSUPPORTED;
     struct uuid stored = cm_read_uuid(&reader);
     if (reader.failed)
