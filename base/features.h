@@ -150,6 +150,9 @@
 /* Leader terms have random ids, which the masters' log and the nodes' maps record (R152). */
 #define FEATURES_TERM_IDS 10u
 
+/* Buckets, snapshots, coding groups and lost histories are deleted by a record (R149). */
+#define FEATURES_DELETION_RECORDS 10u
+
 /* What this build can do. */
 #define FEATURES_KNOWN 10u
 

@@ -337,6 +337,9 @@
     X(R113_RETIRED_IN_USE, "R113", "master", "a coding group that still has fragments is retired") \
     X(R114_GROUPS_FROM_BACKUP, "R114", "master", "restored masters take the coding groups from the backup") \
     X(R114_UNKNOWN_IS_RETIRED, "R114", "chain", "a coding group that the map lacks counts as retired") \
+    X(R149_ABSENT_IS_DELETED, "R149", "chain", "a bucket, snapshot or coding group that the map lacks counts as deleted") \
+    X(R150_FORGOTTEN_EARLY, "R150", "master", "deletion records are forgotten before every node has obeyed them") \
+    X(R151_ORDER_COVERS_LATER, "R151", "chain", "an order to discard a lost history also covers later restarts") \
     X(R131_UNREADABLE_IS_ABSENT, "R131", "chain", "the records of a block that cannot be read count as absent") \
     X(R132_SHORTAGE_NOT_NOTED, "R132", "chain", "a step goes on after a read has failed for lack of descriptors") \
     X(R142_SUCCESSOR_IGNORED, "R142", "chain", "a deletion copies a value onto a successor without space") \

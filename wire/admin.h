@@ -88,6 +88,8 @@ enum wire_admin_op {
     /* The same -> buckets, deleted ones as GONE; payload = for each of them u64 version, u32
      * length, configuration */
     WIRE_ADMIN_BUCKET_CHANGES = 47,
+    /* R151. a = chain, b = the epoch of its newest restart. CONDITION: that is another one */
+    WIRE_ADMIN_HISTORY_DISCARD = 48,
 };
 
 /* As b of KEY_LIST or QUOTA_LIST: one entry is enough. Older masters send a page. */

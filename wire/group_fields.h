@@ -89,7 +89,8 @@ enum {
     F(ARRAY, uses, group_use, BOUND_CODING_GROUPS)                                                 \
     F(BOOL, is_counting, 0) /* the three fields above may omit something */                        \
     F(U64, position, 0)     /* changes whenever a chunk has been coded or decoded */               \
-    F(BOOL, is_rescued, 0)  /* the node has nothing left that a chain restart lost (R100) */
+    F(BOOL, is_rescued, 0)  /* the node has nothing left that a chain restart lost (R100) */       \
+    F(ARRAY, lost_fragments, lost_fragments, WIRE_LOST_FRAGMENTS_MAX) /* in all its slots */
 
 /* ---- answers ---- */
 

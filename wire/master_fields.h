@@ -82,8 +82,9 @@
     F(ARRAY, single, single_report, 1) /* if there were any */                                     \
     F(BOOL, wants_time, 0) /* a request waits for the committed time to advance (R128) */          \
     F(ARRAY, snapshot_losses, snapshot_loss, WIRE_SNAPSHOT_LOSSES_MAX) /* all that it knows */     \
-    F(U64, newest_map, 0) /* version of the newest map that it stores, synced or not (R152) */     \
-    F(U64, term_id, 0)    /* of that map; 0: it has none */
+    F(U64, newest_map, 0)     /* version of the newest map that it stores, synced or not (R152) */ \
+    F(U64, term_id, 0)        /* of that map; 0: it has none */                                    \
+    F(U64, obeyed_version, 0) /* it needs no deletion record up to this one; 0: no news (R150) */
 
 #define WIRE_FIELDS_beat_reply(F)                                                                  \
     F(U64, beat, 0)                                                                                \
@@ -147,7 +148,10 @@
     F(ARRAY, snapshots, map_snapshot, BOUND_ROWS_PER_MESSAGE)     /* to and from nodes only */     \
     F(ARRAY, snapshot_gaps, snapshot_gap, WIRE_SNAPSHOT_GAPS_MAX) /* page 0 of a complete map */   \
     F(ARRAY, groups, group, BOUND_ROWS_PER_MESSAGE)               /* to and from nodes only */     \
-    F(U64, term_id, 0) /* of the leader that committed `version` (R152); 0: not known */
+    F(U64, term_id, 0) /* of the leader that committed `version` (R152); 0: not known */           \
+    F(ARRAY, deletions, deletion, WIRE_DELETIONS_PER_PAGE) /* to and from nodes only */            \
+    F(U64, deletions_floor, 0) /* the records up to this version are forgotten */                  \
+    F(STRUCT, first_ids, first_ids)
 
 /* leading master -> a removed member only: the removal is decided (R28). It leaves at once. */
 #define WIRE_FIELDS_decided(F) F(STRUCT, row, row)
@@ -227,6 +231,7 @@
     F(ARRAY, single, single_writes, 1) /* STATUS, if there ever were any */                        \
     F(U64, change_index, 0)            /* *_CHANGES: the position to ask with next, ... */         \
     F(U64, change_stamp, 0)            /* ... whose stamp is never 0 */                            \
-    F(BOOL, is_listing, 0)             /* *_CHANGES: this is a page of the whole table */
+    F(BOOL, is_listing, 0)             /* *_CHANGES: this is a page of the whole table */          \
+    F(ARRAY, lost_fragments, lost_fragments, WIRE_LOST_FRAGMENTS_MAX) /* STATUS; by chain */
 
 #endif

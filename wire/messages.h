@@ -23,6 +23,7 @@
 #include "base/uuid.h"
 #include "wire/admin.h"
 #include "wire/coordination_fields.h"
+#include "wire/deletion_fields.h"
 #include "wire/fragment_fields.h"
 #include "wire/group_fields.h"
 #include "wire/kinds.h"
@@ -522,6 +523,9 @@ static inline bool origin_is_none(struct origin a)
     X(group_slot)                                                                                  \
     X(group)                                                                                       \
     X(slot_report)                                                                                 \
+    X(deletion)                                                                                    \
+    X(first_ids)                                                                                   \
+    X(lost_fragments)                                                                              \
     X(coding_usage)                                                                                \
     X(group_use)                                                                                   \
     X(coding_report)                                                                               \

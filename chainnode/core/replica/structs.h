@@ -32,6 +32,22 @@ struct cn_read {
     struct wire_message message; /* copy */
 };
 
+/* The deletion records of the installed map (deletions.h). */
+struct cn_deletions {
+    struct map by_id[WIRE_DELETION_KINDS]; /* id -> struct wire_deletion */
+    struct wire_first_ids first_ids;
+    uint64_t floor;         /* the records up to this version are forgotten */
+    uint64_t report_due_us; /* obedience is not reported again before */
+};
+
+/* For each job of a head that acts on deletion records: the version of the map under which its last
+ * pass began that left nothing to delete (R150). */
+struct cn_obedience {
+    uint64_t uploads;
+    uint64_t sweep;
+    uint64_t cuts;
+};
+
 /* See single_writes.h. */
 struct cn_single_writes {
     uint64_t writes;

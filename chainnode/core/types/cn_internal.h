@@ -111,6 +111,7 @@ struct cn_chain {
     uint64_t session_floor_accepted;
     uint64_t floor_check_beat; /* not 0: its reply shows whether the floor is too high (R63) */
     struct cn_chain_snapshots snapshots;
+    struct cn_obedience obedience;
     struct cn_chain_txns txns;
     struct cn_chain_coding coding;
     struct cn_claim_leases claim_leases;
@@ -291,6 +292,7 @@ struct cn_core {
     uint64_t next_session_beat; /* the heartbeat whose reply said so */
     struct cn_single_writes single;
     struct cn_quotas quotas;
+    struct cn_deletions deletions;
     struct cn_groups groups;
     struct cn_fragments fragments;
     struct cn_txns txns;

@@ -57,6 +57,7 @@ struct cn_sweep {
     uint64_t bytes;   /* of the histories so far */
     uint64_t largest; /* the bucket with the most of them */
     uint64_t largest_bytes;
+    uint64_t obeyed; /* the map version when it began; 0 once it has met a deleted bucket */
 };
 
 /* What is left of a bucket's quotas, as the leading master said last. */

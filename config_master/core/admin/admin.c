@@ -171,6 +171,7 @@ static void request_start(struct cm_core *core, struct cm_request *request)
     case WIRE_ADMIN_SCHEDULE_DELETE:
         cm_op_schedule(core, request);
         break;
+    case WIRE_ADMIN_HISTORY_DISCARD:
     case WIRE_ADMIN_STATUS:
         IMPOSSIBLE("answered by cm_admin_start");
     }

@@ -139,6 +139,8 @@ static void apply_admin(struct cm_apply *apply, const struct cm_item *item)
     case CM_ITEM_SNAPSHOT_END:
     case CM_ITEM_SNAPSHOT_ADOPT:
     case CM_ITEM_SNAPSHOTS_EXPIRE:
+    case CM_ITEM_DELETIONS_FORGET:
+    case CM_ITEM_HISTORY_DISCARD:
     case CM_ITEM_GROUP:
     case CM_ITEM_SINGLE_WRITES:
         IMPOSSIBLE("not an administrative item");
@@ -236,6 +238,8 @@ static void apply_item(struct cm_apply *apply, const struct cm_item *item)
     case CM_ITEM_BUCKET_VERSIONING:
     case CM_ITEM_BUCKET_OBJECT_LOCK:
     case CM_ITEM_BUCKET_HISTORY:
+    case CM_ITEM_DELETIONS_FORGET:
+    case CM_ITEM_HISTORY_DISCARD:
     case CM_ITEM_SNAPSHOT_BEGIN:
     case CM_ITEM_SNAPSHOT_DELETE:
     case CM_ITEM_SNAPSHOT_LOCK:

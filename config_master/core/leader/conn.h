@@ -17,6 +17,7 @@ struct cm_stream {
     char last_bucket[BOUND_BUCKET_NAME_MAX + 1]; /* elements may go meanwhile */
     uint64_t last_snapshot;
     uint64_t last_group;
+    struct wire_deletion last_deletion;
 };
 
 struct cm_conn {

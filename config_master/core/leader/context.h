@@ -197,6 +197,8 @@ struct cm_core {
     bool nodes_dirty;        /* a verdict differs from the published node state */
     struct map stale_copies; /* node << 32 | chain -> how far that copy goes */
 
+    uint64_t forget_due_us; /* obeyed deletion records are not looked for before (obedience.c) */
+
     /* Links (links.c). */
     struct cm_accusation accusations[CM_ACCUSATIONS];
     uint32_t accusation_count;

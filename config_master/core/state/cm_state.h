@@ -170,6 +170,15 @@ struct cm_groups {
     uint64_t policy_version; /* index of the last change of any bucket's policy, 0 = never any */
 };
 
+/* The deletion records (deletions.h). They are in the maps of nodes only. */
+struct cm_deletions {
+    struct wire_deletion *items; /* ascending by version, then by kind and id */
+    uint32_t count;
+    uint32_t capacity;
+    uint64_t floor; /* the records up to this version are forgotten */
+    struct wire_first_ids first_ids;
+};
+
 /* An access key: its record (wire/access_key.h), which begins with its id. */
 struct cm_key {
     uint8_t *record;
@@ -255,6 +264,7 @@ struct cm_state {
     uint64_t time_ms; /* the committed time (R55); 0 unless cm_state_needs_time() */
     struct cm_snapshots snapshots;
     struct cm_groups groups;
+    struct cm_deletions deletions;
     struct cm_single_writes single;
     struct cm_terms terms;
     struct cm_change_log key_log;    /* not in snapshots */

@@ -361,6 +361,13 @@ static void item_body_write(struct cm_writer *writer, const struct cm_item *item
         cm_write_bytes(writer, item->u.bucket_history.name);
         cm_write_u8(writer, item->u.bucket_history.is_kept ? 1 : 0);
         break;
+    case CM_ITEM_DELETIONS_FORGET:
+        cm_write_u64(writer, item->u.obeyed_version);
+        break;
+    case CM_ITEM_HISTORY_DISCARD:
+        cm_write_u32(writer, item->u.history_discard.chain);
+        cm_write_u64(writer, item->u.history_discard.epoch);
+        break;
     case CM_ITEM_SINGLE_WRITES:
         cm_write_long_bytes(writer, item->u.single_writes);
         break;
@@ -583,6 +590,13 @@ static void item_body_read(struct cm_reader *body, struct cm_item *item)
     case CM_ITEM_BUCKET_HISTORY:
         item->u.bucket_history.name = cm_read_bytes(body, BOUND_BUCKET_NAME_MAX);
         item->u.bucket_history.is_kept = cm_read_bool(body);
+        break;
+    case CM_ITEM_DELETIONS_FORGET:
+        item->u.obeyed_version = cm_read_u64(body);
+        break;
+    case CM_ITEM_HISTORY_DISCARD:
+        item->u.history_discard.chain = cm_read_u32(body);
+        item->u.history_discard.epoch = cm_read_u64(body);
         break;
     case CM_ITEM_SINGLE_WRITES:
         single_writes_read(body, item);

@@ -119,6 +119,8 @@ enum cm_item_kind {
     CM_ITEM_BUCKET_CODING = 47,
     CM_ITEM_GROUP = 48,
     CM_ITEM_SINGLE_WRITES = 49,
+    CM_ITEM_DELETIONS_FORGET = 54,
+    CM_ITEM_HISTORY_DISCARD = 55,
     CM_ITEM_TERM = 57, /* this command and the following ones are of that term (R152) */
 };
 
@@ -284,6 +286,11 @@ struct cm_item {
             struct wire_coding_policy policy;
         } bucket_coding;
         uint64_t term_id;
+        uint64_t obeyed_version; /* DELETIONS_FORGET */
+        struct {
+            uint32_t chain;
+            uint64_t epoch; /* of the restart that the operator has seen */
+        } history_discard;
         struct cm_group group;      /* with the version that it replaces */
         struct slice single_writes; /* the whole record, by cm_single_writes_write() */
     } u;
