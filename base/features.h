@@ -132,6 +132,9 @@
 /* The masters' log and snapshots record writes that were acknowledged on a single disk (R130). */
 #define FEATURES_SINGLE_WRITES 10u
 
+/* The masters record which absent nodes they expect back (R156). */
+#define FEATURES_EXPECTED_NODES 10u
+
 /* Heads ask for the committed time when they need it, so the masters store it rarely (R128). */
 #define FEATURES_TIME_ON_DEMAND 10u
 

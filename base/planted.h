@@ -333,6 +333,8 @@
     X(R110_HOSTS_IGNORED, "R110", "master", "a coding group is placed without regard to hosts") \
     X(R111_OLD_REPORT, "R111", "master", "a report from an older epoch completes a slot") \
     X(R111_HOLDER_GIVEN_UP, "R111", "master", "a holder is replaced although too few others can rebuild its slot") \
+    X(R156_NOBODY_EXPECTED, "R156", "master", "the data of a host that reboots is rebuilt at once") \
+    X(R157_REPAIR_FILLS_DISK, "R157", "master", "a repair goes on into the space that clients need") \
     X(R112_RELEASED_EARLY, "R112", "master", "former holders are released while a slot is unavailable") \
     X(R113_RETIRED_IN_USE, "R113", "master", "a coding group that still has fragments is retired") \
     X(R114_GROUPS_FROM_BACKUP, "R114", "master", "restored masters take the coding groups from the backup") \

@@ -157,7 +157,11 @@
 #define WIRE_FIELDS_decided(F) F(STRUCT, row, row)
 
 /* supervisor -> masters: that process is dead, seen by waitpid on its own host (R4, R29). */
-#define WIRE_FIELDS_obituary(F) F(U64, request, 0) F(U32, node, 0) F(U64, incarnation, 0)
+#define WIRE_FIELDS_obituary(F)                                                                    \
+    F(U64, request, 0)                                                                             \
+    F(U32, node, 0)                                                                                \
+    F(U64, incarnation, 0)                                                                         \
+    F(BOOL, is_clean_stop, 0) /* it was told to stop, so it is expected back (R156) */
 #define WIRE_FIELDS_obituary_reply(F) F(U64, request, 0)
 
 /* client -> any master */

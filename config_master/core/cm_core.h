@@ -32,6 +32,7 @@ struct cm_options {
     uint64_t restart_grace_us; /* gathering returners before a whole-chain restart: 500 ms (R33) */
     uint64_t replace_after_us; /* a chain waits so long for a member that is away (D35), as long as
                                   the setting says nothing else: 5 min */
+    uint64_t return_wait_us;   /* for a node that is expected back (R156): 10 min; 0: none is */
     uint64_t readmit_min_us; /* flapping: first re-admission delay, doubles up to readmit_max_us */
     uint64_t readmit_max_us;
     uint32_t joins_per_node_max; /* concurrent copies with one node at either end */

@@ -31,6 +31,7 @@
 #include "config_master/core/state/cm_state.h"
 #include "config_master/core/state/group_table.h"
 #include "config_master/core/state/node_profile.h"
+#include "config_master/core/state/node_return.h"
 
 static void apply_admin(struct cm_apply *apply, const struct cm_item *item)
 {
@@ -132,6 +133,7 @@ static void apply_admin(struct cm_apply *apply, const struct cm_item *item)
     case CM_ITEM_ROWS:
     case CM_ITEM_BAD_LINK:
     case CM_ITEM_NODE_SPACE:
+    case CM_ITEM_NODE_RETURN:
     case CM_ITEM_NODE_PROFILE:
     case CM_ITEM_CHAIN_MARKS:
     case CM_ITEM_TIME:
@@ -180,6 +182,9 @@ static void apply_item(struct cm_apply *apply, const struct cm_item *item)
         break;
     case CM_ITEM_BAD_LINK:
         cm_apply_bad_link(apply, item);
+        break;
+    case CM_ITEM_NODE_RETURN:
+        cm_apply_node_return(apply, item);
         break;
     case CM_ITEM_NODE_SPACE:
         cm_apply_node_space(apply, item);

@@ -38,6 +38,7 @@ struct cm_slot_facts {
     struct cm_coding_node *outgoing;
     struct cm_coding_node *former; /* of the other running nodes, the one that stores most of it */
     uint64_t former_bytes;
+    bool is_wanted_back; /* `former` is to get the slot back, and so has to keep it (slots.c) */
     const struct wire_slot_report *report; /* the holder's, or NULL */
     const struct cm_coding_node *source;   /* the running node that is complete, or NULL */
     bool is_available; /* there is a source, and it knows of no missing fragment */

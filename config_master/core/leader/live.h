@@ -94,6 +94,9 @@ struct cm_live {
     uint64_t rejoined_us;        /* it became a member again of a chain that missed it */
     uint64_t maintenance_end_us; /* as this master has seen it begin; kept across terms */
     uint64_t maintenance_due_us; /* what is left of it is not written down again before */
+    uint64_t down_us;       /* when this master learnt that the node is down; kept across terms */
+    uint64_t stopped;       /* this incarnation was stopped cleanly; kept across terms (R156) */
+    uint64_t return_due_us; /* whether it is expected back is not proposed again before */
     uint64_t space_total;
     uint64_t space_free;
     uint64_t data_bytes;         /* of all its chains, as it says; 0: not known */

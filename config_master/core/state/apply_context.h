@@ -26,6 +26,7 @@ struct cm_observer {
     void (*on_features)(void *context);
     void (*on_drain)(void *context, uint32_t node);
     void (*on_maintenance)(void *context, uint32_t node);
+    void (*on_return)(void *context, uint32_t node);    /* cm_node.expected has risen */
     void (*on_placement)(void *context, uint32_t node); /* its host or weight has changed */
     void (*on_bucket)(void *context, uint64_t bucket);
     void (*on_chains)(void *context); /* there are more, or are to be */

@@ -75,6 +75,7 @@ void cm_apply_register_node(struct cm_apply *apply, const struct cm_item *item)
     node->weight = item->u.register_node.weight;
     node->pid = item->u.register_node.pid;
     node->state = WIRE_NODE_ALIVE;
+    node->expected = CM_RETURN_UNKNOWN;
     cm_state_touch_node(state, node, apply->index);
     cm_apply_on_node(apply, id, true);
 }
@@ -86,6 +87,7 @@ void cm_apply_node_state(struct cm_apply *apply, const struct cm_item *item)
         node->state == item->u.node_state.state)
         return;
     node->state = item->u.node_state.state;
+    node->expected = CM_RETURN_UNKNOWN;
     cm_state_touch_node(apply->state, node, apply->index);
     cm_apply_on_node(apply, node->id, false);
 }

@@ -92,6 +92,7 @@ struct cm_node {
     bool is_draining; /* it gets no copies, and its chains move away (D31) */
     /* What was left of its maintenance when it was written down last; 0: it is in none (D35). */
     uint32_t maintenance_s;
+    enum cm_return expected; /* reset whenever `state` or `incarnation` changes */
     struct cm_node_history history;
     struct cm_node_profile profile;
     uint32_t weight_override; /* set by an operator; 0: none */

@@ -3,6 +3,7 @@
 #include "base/contract.h"
 #include "base/features.h"
 #include "base/snapshot_name.h"
+#include "config_master/core/state/node_return.h"
 
 enum { MEMBER_BYTES = 12, CHANGE_BYTES_MIN = 21, MARK_BYTES = 28 };
 
@@ -316,6 +317,11 @@ static void item_body_write(struct cm_writer *writer, const struct cm_item *item
         cm_write_u32(writer, item->u.node_drain.node);
         cm_write_u8(writer, item->u.node_drain.is_draining ? 1 : 0);
         break;
+    case CM_ITEM_NODE_RETURN:
+        cm_write_u32(writer, item->u.node_return.node);
+        cm_write_u64(writer, item->u.node_return.incarnation);
+        cm_write_u8(writer, (uint8_t)item->u.node_return.expected);
+        break;
     case CM_ITEM_NODE_MAINTENANCE:
         cm_write_u32(writer, item->u.node_maintenance.node);
         cm_write_u32(writer, item->u.node_maintenance.seconds);
@@ -540,6 +546,11 @@ static void item_body_read(struct cm_reader *body, struct cm_item *item)
         item->u.node_drain.node = cm_read_u32(body);
         item->u.node_drain.is_draining = cm_read_bool(body);
         break;
+    case CM_ITEM_NODE_RETURN:
+        item->u.node_return.node = cm_read_u32(body);
+        item->u.node_return.incarnation = cm_read_u64(body);
+        item->u.node_return.expected = cm_return_read(body);
+        break;
     case CM_ITEM_NODE_MAINTENANCE:
         item->u.node_maintenance.node = cm_read_u32(body);
         item->u.node_maintenance.seconds = cm_read_u32(body);
@@ -643,6 +654,7 @@ static void item_body_read(struct cm_reader *body, struct cm_item *item)
 static bool is_kind(uint8_t kind)
 {
     return (kind >= CM_ITEM_REGISTER_NODE && kind <= CM_ITEM_BUCKET_VERSIONING) ||
+           kind == CM_ITEM_NODE_RETURN ||
            (kind >= CM_ITEM_CHAIN_RESTART && kind <= CM_ITEM_SINGLE_WRITES) ||
            (kind >= CM_ITEM_CERTIFICATE_REVOKE && kind <= CM_ITEM_TIME) || kind == CM_ITEM_TERM;
 }

@@ -70,6 +70,14 @@ struct cm_retention {
     uint32_t years;
 };
 
+/* Whether a node that is down is expected back (R156). During one absence it only rises. */
+enum cm_return {
+    CM_RETURN_UNKNOWN,
+    CM_RETURN_WITH_HOST,  /* its whole host has left */
+    CM_RETURN_AFTER_STOP, /* it was stopped cleanly */
+    CM_RETURN_GIVEN_UP,   /* the time is over, or an operator has ended it */
+};
+
 enum cm_item_kind {
     CM_ITEM_REGISTER_NODE = 1,
     CM_ITEM_NODE_STATE = 2,
@@ -96,6 +104,7 @@ enum cm_item_kind {
     CM_ITEM_FEATURES = 21,
     CM_ITEM_NODE_DRAIN = 22,
     CM_ITEM_NODE_MAINTENANCE = 23,
+    CM_ITEM_NODE_RETURN = 61,
     CM_ITEM_CHAINS_SPLIT = 24,
     CM_ITEM_QUOTA_SET = 25,
     CM_ITEM_BUCKET_VERSIONING = 26,
@@ -239,6 +248,11 @@ struct cm_item {
             uint32_t node;
             uint32_t seconds; /* that are left; 0: it is over */
         } node_maintenance;
+        struct {
+            uint32_t node;
+            uint64_t incarnation;
+            enum cm_return expected;
+        } node_return;
         struct {
             uint32_t node;
             struct slice host;

@@ -10,6 +10,7 @@
 #include "config_master/core/state/group_table.h"
 #include "config_master/core/state/node_history.h"
 #include "config_master/core/state/node_profile.h"
+#include "config_master/core/state/node_return.h"
 #include "config_master/core/state/restarts.h"
 
 /* 1: without marks (R34). Each later one has a section more, and is written only when there is
@@ -32,6 +33,7 @@ enum snapshot_format {
     SNAPSHOT_CODING = 17,     /* coding policies and groups (D128) */
     SNAPSHOT_SINGLE_WRITES = 18, /* writes on a single disk, if there were any (R130) */
     SNAPSHOT_TERMS = 19,         /* the ids of leader terms (R152) */
+    SNAPSHOT_RETURNS = 20,       /* which absent nodes are expected back (R156) */
 };
 
 static void write_node(struct cm_writer *writer, const struct cm_node *node)
@@ -509,6 +511,8 @@ static void read_keeping(struct cm_reader *reader, struct cm_state *state)
 
 static enum snapshot_format format_of(const struct cm_state *state)
 {
+    if (cm_returns_count(state) != 0)
+        return SNAPSHOT_RETURNS;
     if (state->terms.count != 0)
         return SNAPSHOT_TERMS;
     if (state->single.source_count != 0)
@@ -604,6 +608,8 @@ struct buf *cm_state_snapshot(const struct cm_state *state)
         cm_single_writes_write(&writer, &state->single);
     if (format >= SNAPSHOT_TERMS)
         cm_terms_write(&writer, &state->terms);
+    if (format >= SNAPSHOT_RETURNS)
+        cm_returns_write(&writer, state);
     return cm_writer_take(&writer);
 }
 
@@ -725,6 +731,8 @@ static void read_sections(struct cm_reader *reader, struct cm_state *state, uint
         cm_single_writes_read(reader, &state->single);
     if (format >= SNAPSHOT_TERMS && !reader->failed)
         cm_terms_read(reader, &state->terms);
+    if (format >= SNAPSHOT_RETURNS && !reader->failed)
+        cm_returns_read(reader, state);
 }
 
 enum err cm_state_restore(struct slice bytes, const struct uuid *cluster, uint64_t index,
@@ -733,7 +741,7 @@ enum err cm_state_restore(struct slice bytes, const struct uuid *cluster, uint64
     struct cm_reader reader;
     cm_reader_init(&reader, bytes);
     uint8_t format = cm_read_u8(&reader);
-    if (format == 0 || format > SNAPSHOT_TERMS)
+    if (format == 0 || format > SNAPSHOT_RETURNS)
         return reader.failed ? ERR_CORRUPT : ERR_UNSUPPORTED;
     struct uuid stored = cm_read_uuid(&reader);
     if (reader.failed)
