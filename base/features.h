@@ -147,6 +147,10 @@
 /* A chain records its lost ranges, and is replicated in spite of them (R144). A resync sends a
  * placeholder for a lost value (R145). The key log marks the records that an entry puts (R143). */
 #define FEATURES_LOSSES 10u
+/* The cursors of a change feed name an epoch, so that a chain restart is noticed (R158). */
+#define FEATURES_CURSOR_EPOCHS 10u
+/* A replica stores the time of its last write beside its checksum (R160). */
+#define FEATURES_WRITE_TIME 10u
 /* A node stores the keys of lost ranges that it has found in its value log (D164). */
 #define FEATURES_LOGGED_NAMES 10u
 

@@ -173,6 +173,7 @@
     X(R55_TIME_JUMPS, "R55", "master", "the committed time jumps to the masters' clocks") \
     X(R56_UNDECIDED_TOLD, "R56", "chain", "a change is told before it is committed") \
     X(R56_GAP_PASSED, "R56", "chain", "a watcher goes on behind changes that were dropped") \
+    X(R158_RESTART_IGNORED, "R158", "chain", "a watcher goes on behind changes that a restart lost") \
     X(R56_HALF_WITHOUT, "R56", "chain", "the half of a chain gets no history of the other half's keys") \
     X(R57_FENCE_IGNORED, "R57", "chain", "an update with the token of a former holder is taken") \
     X(R57_LEASE_NOT_ANEW, "R57", "chain", "a new head ends the leases that it finds") \

@@ -37,7 +37,8 @@ enum {
     F(STRUCT, restart, restart) /* from WAITING on: the restart that it is ahead of */             \
     F(U64, objects, 0)                                                                             \
     F(U64, bytes, 0)                                                                               \
-    F(U64, locked, 0) /* set aside: versions with a retention or a legal hold */
+    F(U64, locked, 0)     /* set aside: versions with a retention or a legal hold */               \
+    F(U64, written_ms, 0) /* not set aside: when it committed its last write; 0: not known */
 
 /* What a heartbeat says about them. */
 #define WIRE_FIELDS_set_aside(F)                                                                   \

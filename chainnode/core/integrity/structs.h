@@ -15,6 +15,7 @@ struct cn_content {
     bool is_loss_accepted; /* lost records are given up; the rest is not counted yet (R64) */
     bool is_prefix;        /* as loaded (struct cn_sum_row); it is never stored again */
     uint64_t copied_lsn; /* rows may be newer than the entries up to here: they were copied (R25) */
+    uint64_t written_ms; /* when this replica last applied an entry under a lease; 0: not known */
 };
 
 /* How many objects each bucket has in the rows here, as of `apply_emitted` (R46). */

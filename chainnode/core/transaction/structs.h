@@ -76,6 +76,7 @@ struct cn_txn {
     uint64_t ended_lsn;   /* of the entry that replaces or deletes it; 0: it is *open* */
     uint64_t map_version; /* the node's, when it got the record */
     uint64_t since_us;    /* when it got the record */
+    uint64_t restarts; /* then, the sum of the newest restart epochs of its other chains (R160) */
 
     /* Only a head uses these. */
     enum cn_txn_outcome outcome;

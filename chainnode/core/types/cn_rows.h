@@ -133,9 +133,10 @@ struct cn_sum_row {
     bool is_relative;      /* of the changes since a beginning that nobody has counted yet */
     bool is_provisional;   /* counted here, and no neighbour has had the same */
     bool is_loss_accepted; /* an operator has given up the records that this copy lacks (R64) */
-    bool is_prefix;  /* a recovery has lost no object record, or only the last writes (R136) */
-    uint64_t counts; /* 0, or what the rows below have to name */
-    uint32_t pruned; /* splits after which no row of another chain's keys is left (R50) */
+    bool is_prefix;      /* a recovery has lost no object record, or only the last writes (R136) */
+    uint64_t counts;     /* 0, or what the rows below have to name */
+    uint32_t pruned;     /* splits after which no row of another chain's keys is left (R50) */
+    uint64_t written_ms; /* as in struct cn_content */
 };
 
 /* How many objects a bucket has in the rows here (R46), and how large they are. No row: none. */
