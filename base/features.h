@@ -160,6 +160,10 @@
 /* Buckets, snapshots, coding groups and lost histories are deleted by a record (R149). */
 #define FEATURES_DELETION_RECORDS 10u
 
+/* The masters list retired copies and commit their deletion, and admit removed disks (R146-R148).
+ */
+#define FEATURES_RETIRED 10u
+
 /* What this build can do. */
 #define FEATURES_KNOWN 10u
 

@@ -340,6 +340,12 @@
     X(R113_RETIRED_IN_USE, "R113", "master", "a coding group that still has fragments is retired") \
     X(R114_GROUPS_FROM_BACKUP, "R114", "master", "restored masters take the coding groups from the backup") \
     X(R114_UNKNOWN_IS_RETIRED, "R114", "chain", "a coding group that the map lacks counts as retired") \
+    X(R146_SILENCE_IS_PROOF, "R146", "master", "a replica that has not reported counts as intact") \
+    X(R146_DAMAGE_IGNORED, "R146", "master", "a retired copy goes although its successors report damage") \
+    X(R146_FULL_DISK_SKIPS_ALL, "R146", "master", "a full disk may delete its retired copies whatever their successors report") \
+    X(R147_NOT_COMMITTED, "R147", "master", "a deletion is ordered before the order is committed") \
+    X(R147_ORDER_OUTLIVES_EPOCH, "R147", "master", "an order also counts in later epochs") \
+    X(R148_DONOR_REFUSED, "R148", "master", "a removed disk is refused although a repair needs it") \
     X(R149_ABSENT_IS_DELETED, "R149", "chain", "a bucket, snapshot or coding group that the map lacks counts as deleted") \
     X(R150_FORGOTTEN_EARLY, "R150", "master", "deletion records are forgotten before every node has obeyed them") \
     X(R151_ORDER_COVERS_LATER, "R151", "chain", "an order to discard a lost history also covers later restarts") \

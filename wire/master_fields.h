@@ -31,6 +31,22 @@
     F(U64, last_ms, 0)                                                                             \
     F(U32, node, 0) /* that acknowledged the last one */
 
+/* What a node may have left behind (R146). */
+enum wire_retired_kind {
+    WIRE_RETIRED_REPLICA,   /* `subject` is a chain */
+    WIRE_RETIRED_SLOT,      /* `subject` is a coding group, and `part` its slot */
+    WIRE_RETIRED_SET_ASIDE, /* `subject` is a chain, and `part` the number of the copy */
+};
+
+enum { WIRE_RETIRED_KINDS = WIRE_RETIRED_SET_ASIDE + 1, WIRE_ORDERS_MAX = 256 };
+
+/* A retired copy on the disk of the node that sends or receives the message. */
+#define WIRE_FIELDS_retired(F)                                                                     \
+    F(U8, kind, 0) /* enum wire_retired_kind */                                                    \
+    F(U64, subject, 0)                                                                             \
+    F(U64, part, 0)                                                                                \
+    F(U64, epoch, 0) /* of the chain or group; for a set-aside copy, that of the restart */
+
 /* node -> leading master */
 #define WIRE_FIELDS_heartbeat(F)                                                                   \
     F(U32, node, 0)                                                                                \
@@ -84,7 +100,8 @@
     F(ARRAY, snapshot_losses, snapshot_loss, WIRE_SNAPSHOT_LOSSES_MAX) /* all that it knows */     \
     F(U64, newest_map, 0)     /* version of the newest map that it stores, synced or not (R152) */ \
     F(U64, term_id, 0)        /* of that map; 0: it has none */                                    \
-    F(U64, obeyed_version, 0) /* it needs no deletion record up to this one; 0: no news (R150) */
+    F(U64, obeyed_version, 0) /* it needs no deletion record up to this one; 0: no news (R150) */  \
+    F(ARRAY, given_up, retired, WIRE_ORDERS_MAX) /* set-aside copies that an operator discards */
 
 #define WIRE_FIELDS_beat_reply(F)                                                                  \
     F(U64, beat, 0)                                                                                \
@@ -119,7 +136,9 @@
     F(U64, coding_rate, 0)                /* with a lease: the setting `coding-rate` */            \
     F(U64, rescued_version, 0) /* every node was `is_rescued` under this map or a later one */     \
     F(U64, running_ms, 0)      /* the leader would commit this time if it were asked (R128) */     \
-    F(U8, history, 0)          /* enum wire_history */
+    F(U8, history, 0)          /* enum wire_history */                                             \
+    F(ARRAY, orders, retired, WIRE_ORDERS_MAX) /* with old_chain: all that may go now (R147) */    \
+    F(BOOL, may_stand_by, 0) /* with WRONG_DISK: it is admitted once a repair needs it (R148) */
 
 /* leading master -> node (push), any master -> client (watch reply). A delta from from_version.
  * node -> master that is being restored: the map on its disk; version 0: it has none. */

@@ -527,6 +527,7 @@ static inline bool origin_is_none(struct origin a)
     X(first_ids)                                                                                   \
     X(lost_fragments)                                                                              \
     X(coding_usage)                                                                                \
+    X(retired)                                                                                     \
     X(group_use)                                                                                   \
     X(coding_report)                                                                               \
     X(tolerance)                                                                                   \

@@ -117,4 +117,11 @@ struct cn_groups {
     struct wire_coding_report *report; /* only while a heartbeat is being built */
 };
 
+/* The retired copies that the leader's latest reply orders this node to delete (R147). */
+struct cn_orders {
+    struct wire_retired *items; /* owned */
+    uint32_t count;
+    uint64_t beat; /* that the reply answered */
+};
+
 #endif

@@ -252,6 +252,7 @@ struct cn_core {
     uint32_t parked_count;
     struct list_node purges; /* in the order they fall due */
     struct cn_old_copy old_copy;
+    struct cn_orders orders;
     uint32_t chain_count;       /* of the installed map */
     uint32_t chains_founded;    /* 0: none was ever split */
     uint32_t chains_wanted;     /* 0: none is to be split */

@@ -32,6 +32,7 @@
 #include "config_master/core/state/group_table.h"
 #include "config_master/core/state/node_profile.h"
 #include "config_master/core/state/node_return.h"
+#include "config_master/core/state/retired_table.h"
 
 static void apply_admin(struct cm_apply *apply, const struct cm_item *item)
 {
@@ -144,6 +145,7 @@ static void apply_admin(struct cm_apply *apply, const struct cm_item *item)
     case CM_ITEM_DELETIONS_FORGET:
     case CM_ITEM_HISTORY_DISCARD:
     case CM_ITEM_GROUP:
+    case CM_ITEM_RETIRED:
     case CM_ITEM_SINGLE_WRITES:
         IMPOSSIBLE("not an administrative item");
     }
@@ -166,6 +168,16 @@ static void apply_single_writes(struct cm_apply *apply, const struct cm_item *it
     struct cm_reader reader;
     cm_reader_init(&reader, item->u.single_writes);
     cm_single_writes_read(&reader, &apply->state->single);
+}
+
+static void apply_group(struct cm_apply *apply, const struct cm_item *item)
+{
+    const struct cm_group *group = cm_state_group(apply->state, item->u.group.id);
+    const struct cm_group before = group != NULL ? *group : (struct cm_group){0};
+    cm_apply_group(apply, item);
+    group = cm_state_group(apply->state, before.id);
+    if (group != NULL)
+        cm_retired_group_changed(apply->state, &before, group);
 }
 
 static void apply_item(struct cm_apply *apply, const struct cm_item *item)
@@ -211,7 +223,10 @@ static void apply_item(struct cm_apply *apply, const struct cm_item *item)
         cm_apply_snapshots_expire(apply, item);
         break;
     case CM_ITEM_GROUP:
-        cm_apply_group(apply, item);
+        apply_group(apply, item);
+        break;
+    case CM_ITEM_RETIRED:
+        cm_apply_retired(apply, item);
         break;
     case CM_ITEM_SINGLE_WRITES:
         apply_single_writes(apply, item);

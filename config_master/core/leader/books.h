@@ -6,7 +6,12 @@
 #include "config_master/core/cm_core.h"
 #include "config_master/core/leader/job_progress.h"
 
-enum { CM_SEEN = BOUND_CHAIN_MEMBERS + 2 };
+enum {
+    CM_SEEN = BOUND_CHAIN_MEMBERS + 2,
+    /* Any of these in a report means that a retired copy may be needed for a repair (R146). */
+    CM_REPORT_DAMAGE = WIRE_REPORT_ROTTEN | WIRE_REPORT_DAMAGED | WIRE_REPORT_HALTED |
+                       WIRE_REPORT_CORRUPT | WIRE_REPORT_LOST | WIRE_REPORT_SEEKS,
+};
 
 /* What one node last said about one chain. */
 struct cm_seen {

@@ -160,6 +160,16 @@ struct cm_timeline {
     uint64_t proposal; /* id of the proposal to declare the masters rolled back, 0: none */
 };
 
+/* Changes of the list of retired copies on their way to the log, and removed disks (retired/). */
+struct cm_retired_book {
+    struct cm_writer changes; /* for the next proposal */
+    uint64_t proposal;        /* id, 0: none */
+    bool is_donor_waiting;    /* a removed disk has asked since the last survey */
+    uint64_t surveyed_us;     /* when the next two fields were computed; 0: never */
+    bool needs_donors;        /* some chain or coding group needs a repair (R148) */
+    bool lacks_reports;       /* it is not known yet whether one does */
+};
+
 struct cm_core {
     struct cm_options options;
     struct prng prng;
@@ -261,6 +271,7 @@ struct cm_core {
     struct cm_split_book split;
     struct cm_quotas quotas;
     struct cm_time_book time;
+    struct cm_retired_book retired;
     struct cm_timeline timeline;
     struct cm_hold holds[BOUND_SNAPSHOT_HOLDS];
     uint32_t hold_count;

@@ -62,6 +62,14 @@ struct cm_clock_error {
     bool is_ahead;
 };
 
+/* How the list of retired copies compares with a node's reports (retired/inventory.c). */
+struct cm_inventory {
+    bool is_listed[WIRE_RETIRED_KINDS]; /* the list has every such copy that is on the disk */
+    bool is_outdated;                   /* its stale replicas are to be compared again */
+    uint64_t compared_us;               /* when they last were */
+    uint32_t old_copies;                /* as of its latest heartbeat */
+};
+
 /* What the leader knows about one node. */
 struct cm_live {
     uint32_t node;
@@ -127,6 +135,7 @@ struct cm_live {
     uint64_t rescued_version; /* of the last map under which it had nothing to recover (R100) */
     uint64_t obeyed_version;  /* it needs no deletion record up to this version (R150) */
     uint64_t obeyed_map;      /* the map under which it said so */
+    struct cm_inventory inventory;
     struct cm_refusal refusal;
     struct cm_node_jobs jobs;
     uint64_t wall_ms;     /* the node's time of day in its latest heartbeat; 0 if it sends none */

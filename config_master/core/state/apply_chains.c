@@ -6,6 +6,7 @@
 #include "config_master/core/state/cm_state.h"
 #include "config_master/core/state/node_history.h"
 #include "config_master/core/state/restarts.h"
+#include "config_master/core/state/retired_table.h"
 #include "placement/placement.h"
 
 /* A move is over when the one that was to go has left, or when there is nobody in its place: then
@@ -42,7 +43,9 @@ void cm_apply_install_row(struct cm_apply *apply, struct cm_chain *chain,
     if (!cm_member_equal(chain->active.members[0], row->members[0]))
         apply->state->head_version = apply->index;
     cm_history_row_changes(apply->state, chain, row, apply->index);
+    const struct plan_row before = chain->active;
     chain->active = *row;
+    cm_retired_row_changed(apply->state, &before, row);
     memcpy(chain->reader_epochs, epochs, sizeof epochs);
     end_move(chain);
     cm_state_touch_chain(apply->state, chain, apply->index);

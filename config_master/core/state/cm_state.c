@@ -47,6 +47,7 @@ void cm_state_free(struct cm_state *state)
     }
     mem_free(state->buckets);
     mem_free(state->groups.items);
+    cm_state_clear_retired_copies(state);
     cm_state_release_keys(state);
     cm_change_log_reset(&state->key_log, 0);
     cm_change_log_reset(&state->bucket_log, 0);
@@ -429,6 +430,23 @@ void cm_state_retire(struct cm_state *state, const struct uuid *disk)
         state->retired_count--;
     }
     state->retired[state->retired_count++] = *disk;
+}
+
+void cm_state_unretire(struct cm_state *state, const struct uuid *disk)
+{
+    uint32_t kept = 0;
+    for (uint32_t i = 0; i < state->retired_count; i++)
+        if (!uuid_equal(&state->retired[i], disk))
+            state->retired[kept++] = state->retired[i];
+    state->retired_count = kept;
+}
+
+void cm_state_clear_retired_copies(struct cm_state *state)
+{
+    for (uint32_t i = 0; i < state->retired_copies.count; i++)
+        mem_free(state->retired_copies.disks[i].copies);
+    mem_free(state->retired_copies.disks);
+    state->retired_copies = (struct cm_retired_table){0};
 }
 
 /* ---- answers, links, settings ---- */

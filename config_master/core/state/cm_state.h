@@ -180,6 +180,26 @@ struct cm_deletions {
     struct wire_first_ids first_ids;
 };
 
+/* A retired copy (retired_table.h). */
+struct cm_retired_copy {
+    struct wire_retired name;
+    bool is_ordered; /* its deletion is committed, for name.epoch */
+};
+
+/* The retired copies on one disk, which a node has or had. */
+struct cm_retired_disk {
+    uint32_t node;
+    struct uuid disk;
+    struct cm_retired_copy *copies; /* ascending by kind, subject and part; never empty */
+    uint32_t count;
+    uint32_t capacity;
+};
+
+struct cm_retired_table {
+    struct cm_retired_disk *disks; /* oldest first */
+    uint32_t count;
+};
+
 /* An access key: its record (wire/access_key.h), which begins with its id. */
 struct cm_key {
     uint8_t *record;
@@ -260,7 +280,8 @@ struct cm_state {
     uint64_t founding; /* index at which these masters were restored, 0: never (R47) */
     uint32_t features; /* the level that is switched on (base/features.h): it never sinks */
     uint32_t retired_count;
-    struct uuid retired[CM_RETIRED]; /* disks of nodes that were drained and removed: not again */
+    struct uuid retired[CM_RETIRED]; /* disks of nodes that were drained and removed (R148) */
+    struct cm_retired_table retired_copies;
     struct cm_trust trust;
     uint64_t time_ms; /* the committed time (R55); 0 unless cm_state_needs_time() */
     struct cm_snapshots snapshots;
@@ -354,6 +375,8 @@ void cm_state_add_answer(struct cm_state *state, const struct cm_answer *answer)
 /* Returns its position in bad_links; a and b differ. */
 uint32_t cm_state_strike_link(struct cm_state *state, uint32_t a, uint32_t b, uint64_t index);
 void cm_state_retire(struct cm_state *state, const struct uuid *disk);
+void cm_state_unretire(struct cm_state *state, const struct uuid *disk);
+void cm_state_clear_retired_copies(struct cm_state *state);
 bool cm_state_set_setting(struct cm_state *state, struct slice name, uint64_t value);
 
 /* One wire view of each element; slices and arrays point into the state, or into `row`. */

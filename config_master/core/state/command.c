@@ -374,6 +374,9 @@ static void item_body_write(struct cm_writer *writer, const struct cm_item *item
         cm_write_u32(writer, item->u.history_discard.chain);
         cm_write_u64(writer, item->u.history_discard.epoch);
         break;
+    case CM_ITEM_RETIRED:
+        cm_write_long_bytes(writer, item->u.retired);
+        break;
     case CM_ITEM_SINGLE_WRITES:
         cm_write_long_bytes(writer, item->u.single_writes);
         break;
@@ -609,6 +612,9 @@ static void item_body_read(struct cm_reader *body, struct cm_item *item)
         item->u.history_discard.chain = cm_read_u32(body);
         item->u.history_discard.epoch = cm_read_u64(body);
         break;
+    case CM_ITEM_RETIRED:
+        item->u.retired = cm_read_long_bytes(body, CM_COMMAND_BYTES_MAX);
+        break;
     case CM_ITEM_SINGLE_WRITES:
         single_writes_read(body, item);
         break;
@@ -655,7 +661,7 @@ static bool is_kind(uint8_t kind)
 {
     return (kind >= CM_ITEM_REGISTER_NODE && kind <= CM_ITEM_BUCKET_VERSIONING) ||
            kind == CM_ITEM_NODE_RETURN ||
-           (kind >= CM_ITEM_CHAIN_RESTART && kind <= CM_ITEM_SINGLE_WRITES) ||
+           (kind >= CM_ITEM_CHAIN_RESTART && kind <= CM_ITEM_RETIRED) ||
            (kind >= CM_ITEM_CERTIFICATE_REVOKE && kind <= CM_ITEM_TIME) || kind == CM_ITEM_TERM;
 }
 

@@ -128,6 +128,7 @@ enum cm_item_kind {
     CM_ITEM_BUCKET_CODING = 47,
     CM_ITEM_GROUP = 48,
     CM_ITEM_SINGLE_WRITES = 49,
+    CM_ITEM_RETIRED = 50,
     CM_ITEM_DELETIONS_FORGET = 54,
     CM_ITEM_HISTORY_DISCARD = 55,
     CM_ITEM_TERM = 57, /* this command and the following ones are of that term (R152) */
@@ -306,6 +307,7 @@ struct cm_item {
             uint64_t epoch; /* of the restart that the operator has seen */
         } history_discard;
         struct cm_group group;      /* with the version that it replaces */
+        struct slice retired;       /* changes, by cm_retired_change_write() */
         struct slice single_writes; /* the whole record, by cm_single_writes_write() */
     } u;
 };

@@ -12,6 +12,7 @@
 #include "config_master/core/state/node_profile.h"
 #include "config_master/core/state/node_return.h"
 #include "config_master/core/state/restarts.h"
+#include "config_master/core/state/retired_table.h"
 
 /* 1: without marks (R34). Each later one has a section more, and is written only when there is
  * something in it: so that masters of an older release can read what they could have written. */
@@ -34,6 +35,7 @@ enum snapshot_format {
     SNAPSHOT_SINGLE_WRITES = 18, /* writes on a single disk, if there were any (R130) */
     SNAPSHOT_TERMS = 19,         /* the ids of leader terms (R152) */
     SNAPSHOT_RETURNS = 20,       /* which absent nodes are expected back (R156) */
+    SNAPSHOT_RETIRED = 21,       /* retired copies (R146) */
 };
 
 static void write_node(struct cm_writer *writer, const struct cm_node *node)
@@ -511,6 +513,8 @@ static void read_keeping(struct cm_reader *reader, struct cm_state *state)
 
 static enum snapshot_format format_of(const struct cm_state *state)
 {
+    if (state->retired_copies.count != 0)
+        return SNAPSHOT_RETIRED;
     if (cm_returns_count(state) != 0)
         return SNAPSHOT_RETURNS;
     if (state->terms.count != 0)
@@ -610,6 +614,8 @@ struct buf *cm_state_snapshot(const struct cm_state *state)
         cm_terms_write(&writer, &state->terms);
     if (format >= SNAPSHOT_RETURNS)
         cm_returns_write(&writer, state);
+    if (format >= SNAPSHOT_RETIRED)
+        cm_retired_write(&writer, state);
     return cm_writer_take(&writer);
 }
 
@@ -733,6 +739,8 @@ static void read_sections(struct cm_reader *reader, struct cm_state *state, uint
         cm_terms_read(reader, &state->terms);
     if (format >= SNAPSHOT_RETURNS && !reader->failed)
         cm_returns_read(reader, state);
+    if (format >= SNAPSHOT_RETIRED && !reader->failed)
+        cm_retired_read(reader, state);
 }
 
 enum err cm_state_restore(struct slice bytes, const struct uuid *cluster, uint64_t index,
@@ -741,7 +749,7 @@ enum err cm_state_restore(struct slice bytes, const struct uuid *cluster, uint64
     struct cm_reader reader;
     cm_reader_init(&reader, bytes);
     uint8_t format = cm_read_u8(&reader);
-    if (format == 0 || format > SNAPSHOT_RETURNS)
+    if (format == 0 || format > SNAPSHOT_RETIRED)
         return reader.failed ? ERR_CORRUPT : ERR_UNSUPPORTED;
     struct uuid stored = cm_read_uuid(&reader);
     if (reader.failed)
