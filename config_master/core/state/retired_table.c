@@ -1,6 +1,7 @@
 #include "config_master/core/state/retired_table.h"
 
 #include "base/buf.h"
+#include "base/contract.h"
 #include "base/features.h"
 #include "base/planted.h"
 #include "config_master/core/state/group_table.h"
