@@ -236,7 +236,7 @@ void cn_config_pages_drop(struct cn_core *core)
         wire_message_release(&core->pages[i]);
     mem_free(core->pages);
     core->pages = NULL;
-    core->pages_count = 0;
+    core->pages_count = core->pages_entries = 0;
 }
 
 static void install_page(struct cn_core *core, const struct wire_config *config)
@@ -282,6 +282,20 @@ static void store_rows(struct cn_core *core)
             cn_stored_map_row(core, chain);
 }
 
+/* Bounds the memory of a map, however it is divided into pages. Half is left for deleted entries.
+ */
+enum {
+    PAGE_ENTRIES_MIN = 16,
+    MAP_ENTRIES_MAX =
+        2 * (BOUND_CHAINS + BOUND_NODES + BOUND_BUCKETS + BOUND_SNAPSHOTS + BOUND_CODING_GROUPS),
+};
+
+static uint32_t entries_of(const struct wire_config *page)
+{
+    return PAGE_ENTRIES_MIN + page->rows_count + page->nodes_count + page->buckets_count +
+           page->snapshots_count + page->groups_count;
+}
+
 /* Pages of one version are kept until the last has come: a map is installed whole or not at all,
  * because a lease may count on all of it (R30).
  *
@@ -304,7 +318,8 @@ void cn_recv_config(struct cn_core *core, const struct wire_message *message)
         core->dropped++;
         return;
     }
-    if (core->pages_count == CN_CONFIG_PAGES) {
+    core->pages_entries += entries_of(config);
+    if (core->pages_entries > MAP_ENTRIES_MAX) {
         cn_config_pages_drop(core);
         return;
     }

@@ -65,6 +65,8 @@ enum err cm_options_check(const struct cm_options *options, const char **ret_why
         why = "the re-admission delay must be positive and at most its maximum";
     else if (options->joins_per_node_max == 0)
         why = "at least one resync per node must be allowed";
+    else if (options->page_rows > CM_PAGE_ROWS)
+        why = "a page of the map must have at most 512 chains";
     if (why != NULL && ret_why != NULL)
         *ret_why = why;
     return why == NULL ? ERR_OK : ERR_INVALID;

@@ -39,7 +39,6 @@
 enum {
     CN_STORES_MAX = 2, /* batches in flight: more only makes groups smaller */
     CN_BEATS = 64,     /* heartbeats whose send time is remembered (R30) */
-    CN_CONFIG_PAGES = 512,
 };
 
 struct cn_chain {
@@ -207,6 +206,7 @@ struct cn_core {
     uint64_t map_version_reported;
     struct wire_message *pages; /* of a CONFIG that is not complete yet */
     uint32_t pages_count;
+    uint32_t pages_entries;     /* what they count towards the limit on a map's size */
     struct kv_batch *map_batch; /* what changed in the stored map; NULL: nothing (stored_map.h) */
     bool is_map_wanted;         /* on the disk, at once */
     uint64_t map_due_us;        /* else it goes with the next batch, or at this time */

@@ -10,7 +10,14 @@
 #include "config_master/core/state/summary.h"
 #include "config_master/core/state/trust.h"
 
-enum { PAGE_GROUPS = 128, SMALL_PAGES_MAX = 256 };
+/* Nodes before feature level 10 take no map of more pages. Half is left for deleted entries. */
+enum { PAGE_GROUPS = 128, OLD_NODE_PAGES = 512 };
+_Static_assert(BOUND_CHAINS / CM_PAGE_ROWS <= OLD_NODE_PAGES / 2 &&
+                   BOUND_SNAPSHOTS / CM_PAGE_ROWS <= OLD_NODE_PAGES / 2 &&
+                   BOUND_BUCKETS / CM_PAGE_BUCKETS <= OLD_NODE_PAGES / 2 &&
+                   BOUND_NODES / CM_PAGE_NODES <= OLD_NODE_PAGES / 2 &&
+                   BOUND_CODING_GROUPS / PAGE_GROUPS <= OLD_NODE_PAGES / 2,
+               "every node takes the largest map");
 
 static void fill_common(struct cm_core *core, struct wire_message *message, uint64_t request,
                         uint64_t from_version, uint64_t version)
@@ -106,11 +113,9 @@ static uint32_t count_tombstones(const struct cm_state *state, uint64_t from)
     return count;
 }
 
-/* Small in the simulator, so that its maps come in pages too, but not in more than a node takes. */
 static uint32_t page_rows(const struct cm_core *core)
 {
-    uint32_t rows = core->options.page_rows + core->state->snapshots.count / SMALL_PAGES_MAX;
-    return core->options.page_rows == 0 || rows > CM_PAGE_ROWS ? CM_PAGE_ROWS : rows;
+    return core->options.page_rows == 0 ? CM_PAGE_ROWS : core->options.page_rows;
 }
 
 static uint32_t page_groups(const struct cm_core *core)
