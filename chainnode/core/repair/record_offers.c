@@ -7,6 +7,7 @@
 #include "chainnode/core/format/rows_sum.h"
 #include "chainnode/core/integrity/record_match.h"
 #include "chainnode/core/integrity/verify.h"
+#include "chainnode/core/state/record_facts.h"
 
 static void offer_release(struct cn_offer *offer)
 {
@@ -86,6 +87,10 @@ bool cn_offers_add(struct cn_core *core, struct cn_offers *offers, unsigned fami
         return false;
     offer.key = buf_copy(key);
     offer.version = facts.version;
+    bool is_of = true;
+    (void)cn_record_is_of(core, offers->chain->id, offers->chain->row.splits, family, key, value,
+                          &is_of);
+    offer.is_foreign = !is_of;
     offer.is_current = is_current && !has_own && found_gap(offers, &offer) == NULL;
     struct content_sum change = offer.sum;
     content_sum_subtract(&change, &local);
@@ -166,28 +171,48 @@ static void thin_out(struct cn_offers *offers, const bool *is_chosen)
     offers->count = kept;
 }
 
-/* Marks a set of offers that restores the sum, if it finds one. Lost values change no sum. */
+/* A donor from before a split also offers the records of the half that the chain gave away. The
+ * chain deletes those in key order, so the missing ones are all of them, none, or the last ones. */
+enum order { BY_KEY, OWN_ONLY, FOREIGN_FIRST, ORDERS };
+
+/* Lists the offers that may change the sum, and returns their number. Lost values change none. */
+static uint32_t arrange(const struct cn_offers *offers, enum order order, uint32_t *places)
+{
+    uint32_t count = 0;
+    for (uint32_t i = 0; order == FOREIGN_FIRST && i < offers->count; i++)
+        if (offers->items[i].is_foreign && !is_for_value(offers, &offers->items[i]))
+            places[count++] = i;
+    for (uint32_t i = 0; i < offers->count; i++)
+        if ((order == BY_KEY || !offers->items[i].is_foreign) &&
+            !is_for_value(offers, &offers->items[i]))
+            places[count++] = i;
+    return count;
+}
+
+/* Marks a set of offers that restores the sum, if it finds one. */
 static bool match(struct cn_core *core, struct cn_offers *offers, bool *is_chosen)
 {
     struct content_sum *changes = mem_calloc(offers->count + 1U, sizeof *changes);
+    uint32_t *places = mem_calloc(offers->count + 1U, sizeof *places);
     bool *is_matched = mem_calloc(offers->count + 1U, sizeof *is_matched);
+    bool is_found = content_sum_equal(&offers->missing, &(struct content_sum){0});
+    unsigned orders = offers->chain->row.splits == 0 ? 1 : ORDERS;
     uint32_t count = 0;
-    for (uint32_t i = 0; i < offers->count; i++) {
-        const struct cn_offer *offer = &offers->items[i];
-        struct origin own;
-        if (is_for_value(offers, offer))
-            continue;
-        struct content_sum local = local_sum(core, offer->family, buf_slice(offer->key), &own);
-        changes[count] = offer->sum;
-        content_sum_subtract(&changes[count++], &local);
+    for (unsigned order = 0; order < orders && !is_found; order++) {
+        count = arrange(offers, (enum order)order, places);
+        for (uint32_t i = 0; i < count; i++) {
+            const struct cn_offer *offer = &offers->items[places[i]];
+            struct origin own;
+            struct content_sum local = local_sum(core, offer->family, buf_slice(offer->key), &own);
+            changes[i] = offer->sum;
+            content_sum_subtract(&changes[i], &local);
+        }
+        is_found = cn_record_match(changes, count, &offers->missing, is_matched);
     }
-    bool is_found = content_sum_equal(&offers->missing, &(struct content_sum){0}) ||
-                    cn_record_match(changes, count, &offers->missing, is_matched);
-    count = 0;
-    for (uint32_t i = 0; i < offers->count; i++)
-        if (!is_for_value(offers, &offers->items[i]))
-            is_chosen[i] = is_matched[count++] || (!is_found && PLANTED(R60_SUM_NOT_COMPARED));
+    for (uint32_t i = 0; i < count; i++)
+        is_chosen[places[i]] = is_matched[i] || (!is_found && PLANTED(R60_SUM_NOT_COMPARED));
     mem_free(changes);
+    mem_free(places);
     mem_free(is_matched);
     return is_found;
 }

@@ -15,6 +15,7 @@ struct cn_offer {
     struct origin version;
     struct content_sum sum;
     bool is_current; /* by the key log */
+    bool is_foreign; /* a split has given its key to another chain */
     bool is_exact;   /* when it came it was certain, or restored the sum by itself */
 };
 

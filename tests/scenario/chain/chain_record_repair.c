@@ -536,6 +536,26 @@ START_TEST(a_replica_that_missed_a_split_gives_the_records_of_the_new_chain)
 }
 END_TEST
 
+/* The donor also has the other half's records, which lie between the lost ones. */
+START_TEST(a_replica_that_missed_a_split_gives_the_records_of_the_old_chain)
+{
+    reconfigure("1");
+    ck_assert(world_split_now(world));
+    world_advance(world, 300000);
+    for (uint32_t chain = 0; chain < 2; chain++)
+        for (unsigned i = 0; i < 8; i++) /* the chain deletes the other half once both commit */
+            (void)world_put(world, chain, key_of(OBJECTS + i), "first");
+    world_advance(world, 4000000);
+    size_t records = world_rows(world, 1, CN_FAMILY_OBJECTS, 0);
+    ck_assert_uint_eq(records + world_rows(world, 1, CN_FAMILY_OBJECTS, 1), OBJECTS + 8);
+    drop(1, 0, OBJECTS);
+    ck_assert_uint_lt(world_rows(world, 1, CN_FAMILY_OBJECTS, 0) + 3, records);
+    scrub(1);
+    ck_assert_uint_eq(world_rows(world, 1, CN_FAMILY_OBJECTS, 0), records);
+    ck_assert_uint_eq(flags(1), 0);
+}
+END_TEST
+
 START_TEST(a_loss_after_the_restart_is_not_given_up)
 {
     world_crash(world, 2, SIZE_MAX);
@@ -577,6 +597,7 @@ int main(void)
         storing_a_lost_object_again_ends_the_alarm_at_once,
         a_key_and_its_newest_version_are_restored_from_each_other,
         a_replica_that_missed_a_split_gives_the_records_of_the_new_chain,
+        a_replica_that_missed_a_split_gives_the_records_of_the_old_chain,
         a_loss_after_the_restart_is_not_given_up,
     };
     return fixture_run("chain_record_repair", tests, ARRAY_COUNT(tests), set_up);
