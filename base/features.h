@@ -153,6 +153,8 @@
 #define FEATURES_WRITE_TIME 10u
 /* A node stores the keys of lost ranges that it has found in its value log (D164). */
 #define FEATURES_LOGGED_NAMES 10u
+/* A CLOSE entry can name parts whose chunks stay (R163). */
+#define FEATURES_ORPHAN_PARTS 10u
 
 /* Leader terms have random ids, which the masters' log and the nodes' maps record (R152). */
 #define FEATURES_TERM_IDS 10u

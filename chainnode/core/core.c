@@ -54,6 +54,7 @@
 #include "chainnode/core/types/cn_internal.h"
 #include "chainnode/core/types/spaces.h"
 #include "chainnode/core/write/lost_ranges.h"
+#include "chainnode/core/write/orphan_parts.h"
 #include "chainnode/core/write/quota_again.h"
 #include "chainnode/core/write/recv_delete.h"
 #include "chainnode/core/write/recv_lock.h"
@@ -417,6 +418,7 @@ void cn_core_step(struct cn_core *core, const struct cn_event *event, struct cn_
         break;
     case CN_EVENT_VERIFIED:
         cn_recv_verified(core, event);
+        cn_orphan_parts_end(core, event);
         break;
     case CN_EVENT_WORKED:
         event->work->done(core, event->work);

@@ -68,23 +68,38 @@ static bool may_be_kept(struct cn_core *core, struct cn_key first, struct cn_key
                      cn_key_kept(cn_key_slice(&last), CN_ENDED_LAST), search);
 }
 
+/* In the order in which references move, because batches are stored meanwhile. */
+static bool may_be_in_objects(struct cn_core *core, const struct cn_chain *chain, uint64_t bucket,
+                              struct slice key, struct search *search)
+{
+    struct cn_key object = cn_key_object(chain->id, bucket, key);
+    struct cn_key versions = cn_key_versions(chain->id, bucket, key);
+    struct cn_key versions_end = cn_key_versions_end(chain->id, bucket, key);
+    return may_be_in(core, CN_FAMILY_OBJECTS, object, object, search) ||
+           may_be_in(core, CN_FAMILY_OBJECTS, versions, versions_end, search) ||
+           may_be_kept(core, object, object, search) ||
+           may_be_kept(core, versions, versions_end, search);
+}
+
+bool cn_upload_may_be_published(struct cn_core *core, const struct cn_chain *chain, uint64_t bucket,
+                                struct slice key, struct id128 upload)
+{
+    struct cn_owner owner;
+    struct search search = {.wanted = {upload, 0}, .owner = &owner};
+    return may_be_in_objects(core, chain, bucket, key, &search);
+}
+
+/* The parts come first, because a completion moves their references to an object. */
 bool cn_upload_find_owner(struct cn_core *core, const struct cn_chain *chain, uint64_t bucket,
                           struct slice key, struct cn_reference wanted, struct cn_owner *owner,
                           unsigned *work)
 {
     const struct id128 last_id = {UINT64_MAX, UINT64_MAX};
-    struct cn_key object = cn_key_object(chain->id, bucket, key);
-    struct cn_key versions = cn_key_versions(chain->id, bucket, key);
-    struct cn_key versions_end = cn_key_versions_end(chain->id, bucket, key);
     struct search search = {.wanted = wanted, .owner = owner};
-    /* In the order in which references move, because batches are stored meanwhile. */
     bool is_found =
         may_be_in(core, CN_FAMILY_MULTI, cn_key_multi(chain->id, bucket, key, (struct id128){0}),
                   cn_key_part(chain->id, bucket, key, last_id, UINT32_MAX), &search) ||
-        may_be_in(core, CN_FAMILY_OBJECTS, object, object, &search) ||
-        may_be_in(core, CN_FAMILY_OBJECTS, versions, versions_end, &search) ||
-        may_be_kept(core, object, object, &search) ||
-        may_be_kept(core, versions, versions_end, &search);
+        may_be_in_objects(core, chain, bucket, key, &search);
     *work += search.records;
     return is_found;
 }

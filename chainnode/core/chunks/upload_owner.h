@@ -14,5 +14,8 @@ bool cn_upload_may_have_owner(struct cn_core *core, const struct cn_chain *chain
 bool cn_upload_find_owner(struct cn_core *core, const struct cn_chain *chain, uint64_t bucket,
                           struct slice key, struct cn_reference wanted, struct cn_owner *owner,
                           unsigned *work);
+/* Whether an object, version or kept record of the key refers to the upload, or cannot be read. */
+bool cn_upload_may_be_published(struct cn_core *core, const struct cn_chain *chain, uint64_t bucket,
+                                struct slice key, struct id128 upload);
 
 #endif

@@ -9,6 +9,7 @@
 #include "chainnode/core/format/fragment_record.h"
 #include "chainnode/core/format/gaps.h"
 #include "chainnode/core/format/rows_codec.h"
+#include "chainnode/core/format/rows_multi.h"
 #include "chainnode/core/format/rows_sum.h"
 #include "chainnode/core/integrity/census.h"
 #include "chainnode/core/integrity/findings.h"
@@ -50,6 +51,8 @@ struct cn_verifier {
     enum walk walk;
     struct cn_findings *findings;
     struct cn_gaps gaps;
+    struct cn_gaps orphans;
+    struct id128 multi; /* the multipart upload of the last record of MULTI */
     struct cn_shortfall *shortfall;
     uint64_t counts; /* the id of the stored counts; 0: there are none */
     bool is_done;
@@ -293,6 +296,8 @@ static void end_family(struct cn_verifier *verifier)
     result->ranges_count = verifier->ranges.count;
     result->gaps = verifier->gaps.items;
     result->gaps_count = verifier->gaps.count;
+    result->orphans = verifier->orphans.items;
+    result->orphans_count = verifier->orphans.count;
     if (verifier->counts != 0 && !result->is_kept_relative &&
         !content_sum_equal(&result->kept, &result->computed))
         cn_shortfall_end(verifier->shortfall, &verifier->kv, verifier->counts, result);
@@ -319,6 +324,18 @@ static void note_lost_value(struct cn_verifier *verifier, struct slice key,
     verifier->gaps.items[verifier->gaps.count - 1].is_value = true;
 }
 
+/* An upload's own record sorts just before its parts. */
+static void note_orphan(struct cn_verifier *verifier, struct slice key)
+{
+    struct cn_multi_key name;
+    if (!cn_multi_key_decode(key, &name))
+        return;
+    if (name.number != 0 && !id128_equal(name.id, verifier->multi) &&
+        verifier->orphans.count < CN_GAPS_MAX)
+        cn_gaps_add_key(&verifier->orphans, CN_FAMILY_MULTI, key);
+    verifier->multi = name.id;
+}
+
 static void take_row(struct cn_verifier *verifier, unsigned family, struct slice key,
                      struct slice value)
 {
@@ -342,6 +359,8 @@ static void take_row(struct cn_verifier *verifier, unsigned family, struct slice
     verifier->result.rows++;
     verifier->result.bytes += key.length + value.length;
     cn_shortfall_found(verifier->shortfall, family, key);
+    if (family == CN_FAMILY_MULTI)
+        note_orphan(verifier, key);
     bool is_counted = !cn_is_summed(family) || count(verifier, family, key, value, &sum);
     if (is_counted && look(verifier, family, key, value) &&
         !(verifier->is_loss_accepted &&
@@ -508,6 +527,7 @@ void cn_verifier_free(struct cn_verifier *verifier)
     cn_shortfall_free(verifier->shortfall);
     cn_findings_free(verifier->findings);
     cn_gaps_release(&verifier->gaps);
+    cn_gaps_release(&verifier->orphans);
     cn_ranges_release(&verifier->ranges);
     mem_free(verifier);
 }

@@ -319,8 +319,8 @@ void cn_pending_row_put(struct kv_batch *batch, const struct cn_entry *entry)
     write_bytes(&writer, f->spill);
     write_bytes(&writer, f->source_id);
     struct cn_key key = cn_key_pending(f->chain, f->origin.lsn);
-    bool has_payload =
-        entry->refs.value != NULL || f->kind == WIRE_ENTRY_DECODED || f->kind == WIRE_ENTRY_LOSS;
+    bool has_payload = entry->refs.value != NULL || f->kind == WIRE_ENTRY_DECODED ||
+                       f->kind == WIRE_ENTRY_LOSS || f->kind == WIRE_ENTRY_CLOSE;
     kv_batch_put(batch, CN_FAMILY_PENDING, cn_key_slice(&key),
                  slice_of(value, (size_t)(writer.at - value)), has_payload ? entry->payload : NULL);
     if (has_heir(&entry->update, entry->refs.value))

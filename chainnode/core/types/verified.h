@@ -91,6 +91,9 @@ struct cn_verified {
     const struct cn_gap *gaps; /* where the damaged rows are that are not chunks */
     uint32_t gaps_count;
     bool has_more_gaps;
+    /* One part of each multipart upload whose own record is absent; at most CN_GAPS_MAX. */
+    const struct cn_gap *orphans;
+    uint32_t orphans_count;
 
     /* If records are missing and the replica has counts (integrity/shortfall.h). */
     bool has_shortfall;

@@ -220,6 +220,8 @@ bool cn_update_fits_payload(const struct cn_update *update, struct slice payload
         return payload.length > 0 && payload.length <= BOUND_CHUNK_BYTES;
     if (update->kind == WIRE_ENTRY_LOSS)
         return payload.length > 0;
+    if (update->kind == WIRE_ENTRY_CLOSE)
+        return payload.length <= (size_t)BOUND_PARTS * WIRE_PART_BYTES_MAX;
     const struct cn_value *value = cn_update_refs_of(update).value;
     if (value != NULL && value->part_count != 0)
         return wire_manifest_check(payload, value->part_count, value->size) == ERR_OK &&
@@ -249,6 +251,8 @@ bool cn_update_is_intact(const struct cn_update *update, struct slice payload)
                is_block_table_intact(&update->stage, payload.length);
     if (update->kind == WIRE_ENTRY_LOSS)
         return checksum_bytes(payload) == update->loss.checksum;
+    if (update->kind == WIRE_ENTRY_CLOSE)
+        return update->close.checksum == (payload.length == 0 ? 0 : checksum_bytes(payload));
     if (refs.chunks.bytes.length > 0 && checksum_bytes(refs.chunks.bytes) != refs.chunks.checksum)
         return false;
     return refs.value == NULL || !id128_is_none(refs.value->upload) ||

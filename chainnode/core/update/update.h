@@ -97,9 +97,11 @@ struct cn_part_body {
     struct wire_part item; /* the part as a manifest will list it; it has no tail */
 };
 
-/* CLOSE: a multipart upload is deleted with its parts. */
+/* CLOSE: a multipart upload is deleted with its parts. A payload is a manifest of the parts whose
+ * chunks stay, because an object has them (R163). */
 struct cn_close_body {
     struct id128 multi;
+    uint64_t checksum; /* of the payload, if there is one */
 };
 
 /* REMOVE has no body: a version that is not the newest of its key is deleted (D47). */

@@ -89,6 +89,7 @@ static void encode_body(const struct cn_update *update, struct wire_forward *fla
         break;
     case WIRE_ENTRY_CLOSE:
         flat->multi = update->close.multi;
+        flat->checksum = update->close.checksum;
         break;
     case WIRE_ENTRY_UNCOVER:
         flat->shown = update->uncover.next;
@@ -158,6 +159,7 @@ static void decode_body(const struct wire_forward *flat, struct cn_update *updat
         break;
     case WIRE_ENTRY_CLOSE:
         update->close.multi = flat->multi;
+        update->close.checksum = flat->checksum;
         break;
     case WIRE_ENTRY_UNCOVER:
         update->uncover.next = flat->shown;

@@ -345,6 +345,45 @@ START_TEST(the_last_replica_ends_an_upload_with_the_parts_behind_a_corrupt_block
 }
 END_TEST
 
+/* Part 2 is in the object, and part 3 is not. Neither can be read when the upload ends. */
+START_TEST(parts_that_are_readable_again_after_their_upload_has_ended_are_deleted)
+{
+    struct cn_key keys[2];
+    struct buf *records[2];
+    expect(world_open(world, 0, "large", MULTI), ERR_OK);
+    for (uint32_t number = 1; number <= 3; number++)
+        expect(world_part(world, 0, "large", MULTI, number, FIRST_UPLOAD + number, "part"), ERR_OK);
+    world_advance(world, SETTLE_US);
+    world->is_link_cut[1][2] = true;
+    (void)world_complete(world, 0, "large", MULTI, (uint32_t[]){1, 2, 0});
+    world_run(world);
+    world->are_disks_broken = true;
+    struct kv_batch *again = kv_batch_new();
+    for (uint32_t i = 0; i < 2; i++) {
+        keys[i] =
+            cn_key_part(0, WORLD_BUCKET, slice_of_text("large"), (struct id128){0, MULTI}, 2 + i);
+        struct slice key = cn_key_slice(&keys[i]);
+        ck_assert_int_eq(kv_get(&world->nodes[1].kv, CN_FAMILY_MULTI, key, &records[i]), ERR_OK);
+        kv_batch_put(again, CN_FAMILY_MULTI, key, slice_of(NULL, 0), records[i]);
+        buf_unref(records[i]);
+        ck_assert(kv_memory_damage(world->nodes[1].store, CN_FAMILY_MULTI, key));
+    }
+    leave_node_1_alone();
+    world_advance(world, SETTLE_US);
+    ck_assert_uint_eq(world_rows(world, 1, CN_FAMILY_OBJECTS, 0) > 0, true);
+    ck_assert_int_eq(kv_memory_apply(world->nodes[1].store, again), ERR_OK);
+    kv_batch_free(again);
+    ck_assert_uint_eq(world_rows(world, 1, CN_FAMILY_MULTI, 0), 2);
+    world_scrub(world, 1, 0);
+    world_advance(world, REPAIR_US);
+    ck_assert_uint_eq(world_rows(world, 1, CN_FAMILY_MULTI, 0), 0);
+    ck_assert_uint_eq(world_rows(world, 1, CN_FAMILY_CHUNKS, 0), 2);
+    world_scrub(world, 1, 0);
+    world_advance(world, REPAIR_US);
+    ck_assert_uint_eq(world->nodes[1].flags[0] & (WIRE_REPORT_ROTTEN | WIRE_REPORT_CORRUPT), 0);
+}
+END_TEST
+
 static struct cn_key ledger_key(void)
 {
     uint8_t bucket[8];
@@ -415,6 +454,7 @@ int main(void)
         a_copy_from_before_a_split_is_listed_with_each_object_counted_once,
         the_parts_of_a_lost_multipart_upload_go_with_it,
         the_last_replica_ends_an_upload_with_the_parts_behind_a_corrupt_block,
+        parts_that_are_readable_again_after_their_upload_has_ended_are_deleted,
         the_changes_of_a_lost_ledger_go_with_it,
         changes_stay_when_only_an_object_is_lost,
         the_stored_gaps_of_a_chain_that_is_gone_are_deleted,

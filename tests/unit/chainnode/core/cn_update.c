@@ -168,6 +168,8 @@ static struct sample sample_of(enum wire_entry_kind kind)
         break;
     case WIRE_ENTRY_CLOSE:
         update->close.multi = flat->multi = multi;
+        update->close.checksum = flat->checksum = 31;
+        sample.payload = slice_of_text("parts");
         break;
     case WIRE_ENTRY_UNCOVER:
         update->uncover.next = flat->shown = WIRE_VERSION_THERE;
