@@ -28,6 +28,8 @@ struct sibling {
 struct cn_audit {
     enum cn_audit_depth depth;
     unsigned sum_tries;
+    bool is_repeated; /* another audit follows this one, at `next_depth` */
+    enum cn_audit_depth next_depth;
 
     uint64_t request; /* for the current page; 0: it was not asked for yet */
     unsigned tries;
@@ -59,8 +61,12 @@ void cn_audit_begin(struct cn_core *core, struct cn_slot *slot, enum cn_audit_de
     PRE(slot->is_held);
     if (slot->audit == NULL)
         slot->audit = mem_calloc(1, sizeof *slot->audit);
-    if (depth > slot->audit->depth) {
-        slot->audit->depth = depth;
+    struct cn_audit *audit = slot->audit;
+    if (slot->audited.length != 0) {
+        audit->is_repeated = true;
+        audit->next_depth = depth > audit->next_depth ? depth : audit->next_depth;
+    } else if (depth > audit->depth) {
+        audit->depth = depth;
         cn_audit_ask_again(slot);
     }
     cn_holder_wake(core, core->now_us);
@@ -286,6 +292,16 @@ static void compare_names(struct cn_core *core, struct cn_slot *slot)
     }
 }
 
+static void finish(struct cn_core *core, struct cn_slot *slot)
+{
+    bool is_repeated = slot->audit->is_repeated;
+    enum cn_audit_depth next_depth = slot->audit->next_depth;
+    slot->is_listed |= slot->audit->depth == CN_AUDIT_NAMES;
+    cn_audit_cancel(slot);
+    if (is_repeated)
+        cn_audit_begin(core, slot, next_depth);
+}
+
 void cn_audit_step(struct cn_core *core, struct cn_slot *slot)
 {
     const struct cn_holder *holder = cn_holder(core);
@@ -305,8 +321,7 @@ void cn_audit_step(struct cn_core *core, struct cn_slot *slot)
     if (!audit->is_at_end && audit->request == 0) {
         begin_page(core, slot);
     } else if (audit->is_at_end && !cn_audit_has_missing(slot)) {
-        slot->is_listed |= audit->depth == CN_AUDIT_NAMES;
-        cn_audit_cancel(slot);
+        finish(core, slot);
     }
 }
 

@@ -12,7 +12,8 @@ enum cn_audit_depth {
     CN_AUDIT_NAMES,
 };
 
-/* The slot is held. An audit that is running goes on, at least at that depth. */
+/* The slot is held. A running audit that has already compared some names is followed by another:
+ * the reason for this call may concern one of those. */
 void cn_audit_begin(struct cn_core *core, struct cn_slot *slot, enum cn_audit_depth depth);
 void cn_audit_cancel(struct cn_slot *slot);
 /* Forgets the answers for the current page, because the group has changed. */

@@ -235,6 +235,25 @@ START_TEST(a_scrub_finds_records_that_vanished)
 }
 END_TEST
 
+/* The full disk keeps the first audit from going on. */
+START_TEST(a_scrub_finds_a_record_that_vanished_behind_a_running_audit)
+{
+    group_begin(GROUP_STRIPES);
+    group_lose(1, 0);
+    tell(1, (struct cn_event){.kind = CN_EVENT_SPACE, .is_full = true});
+    tell(1, (struct cn_event){.kind = CN_EVENT_FRAGMENTS_SCRUBBED});
+    group_wait(1);
+    group_lose(0, 0);
+    tell(1, (struct cn_event){.kind = CN_EVENT_FRAGMENTS_SCRUBBED});
+    tell(1, (struct cn_event){.kind = CN_EVENT_SPACE});
+    group_wait(2);
+    ck_assert_uint_eq(group_intact(1, 0), GROUP_STRIPES);
+    ck_assert_uint_eq(group_counts(1).stored, GROUP_STRIPES);
+    ck_assert_uint_eq(group_counts(1).audits, 0);
+    group_end();
+}
+END_TEST
+
 START_TEST(corruption_on_every_holder_is_repaired)
 {
     group_begin(GROUP_STRIPES);
@@ -369,7 +388,9 @@ SUITE_MAIN("chain_fragment_store", an_acknowledged_fragment_survives_a_power_los
            a_group_at_rest_is_silent_and_a_restart_lists_no_names,
            a_dead_stripe_that_one_holder_rebuilds_leaves_all_that_missed_its_deletion,
            a_sibling_alone_cannot_have_a_stripe_deleted, a_rolled_back_disk_gets_what_it_missed,
-           a_scrub_finds_records_that_vanished, corruption_on_every_holder_is_repaired,
+           a_scrub_finds_records_that_vanished,
+           a_scrub_finds_a_record_that_vanished_behind_a_running_audit,
+           corruption_on_every_holder_is_repaired,
            a_lost_stripe_is_reported_across_restarts_and_heals_if_a_fault_passes,
            a_slot_of_a_group_that_the_map_lacks_is_kept_and_reported,
            a_restore_that_recorded_no_gap_retires_no_group,
