@@ -182,6 +182,7 @@ void cn_core_free(struct cn_core *core)
     cn_survey_free(core);
     cn_logged_names_free(core);
     cn_groups_free(core);
+    mem_free(core->orders.items);
     cn_usages_release(core);
     cn_set_aside_release(core);
     for (uint32_t i = 0; i < CN_STORES_MAX; i++)

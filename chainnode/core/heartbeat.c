@@ -5,6 +5,7 @@
 #include "chainnode/core/jobs.h"
 #include "chainnode/core/objects/session_table.h"
 #include "chainnode/core/replica/group_map.h"
+#include "chainnode/core/replica/orders.h"
 #include "chainnode/core/replica/set_aside_table.h"
 #include "chainnode/core/replica/single_writes.h"
 #include "chainnode/core/replica/snapshot_catalog.h"
@@ -90,13 +91,14 @@ void cn_recv_beat_reply(struct cn_core *core, const struct wire_beat_reply *repl
     if (reply->prove_disk)
         cn_disk_prove(core);
     reports_acked(core, reply->beat);
-    cn_old_copy_ordered(core, reply);
     cn_quotas_heard(core, reply);
     cn_sessions_heard(core, reply);
     uint64_t beat = PLANTED(R30_ANY_BEAT) ? core->beat : reply->beat;
     uint64_t sent_us = core->beat_sent_us[beat % CN_BEATS];
     if (reply->lease)
         take_lease(core, reply, PLANTED(R30_FROM_RECEIPT) ? core->now_us : sent_us);
+    cn_orders_heard(core, reply);
+    cn_old_copy_ordered(core, reply);
     if (reply->lease && sent_us >= core->clock_us) {
         core->time_ms = reply->time_ms;
         core->running_ms = reply->running_ms > reply->time_ms ? reply->running_ms : reply->time_ms;

@@ -317,6 +317,18 @@ static void tell_map(struct node *node, uint64_t conn)
         log_error("map_not_told", "err=%s dir=%s", err_name(err), node->settings->own.directory);
 }
 
+/* R148. The core takes every refusal for final, so it does not get this one. */
+static bool stands_by(struct node *node, const struct wire_beat_reply *reply)
+{
+    char quoted[QUOTED_BYTES];
+    if (!reply->may_stand_by || !node->settings->stands_by)
+        return false;
+    if (!node->is_standing_by)
+        log_warning("standing_by", "text=%s", log_quote(reply->text, quoted, sizeof quoted));
+    node->is_standing_by = true;
+    return true;
+}
+
 static void on_master_message(struct node *node, uint64_t conn, const struct wire_message *message)
 {
     if (message->type != WIRE_BEAT_REPLY && message->type != WIRE_CONFIG &&
@@ -325,6 +337,8 @@ static void on_master_message(struct node *node, uint64_t conn, const struct wir
         log_warning("message_refused", "type=%s from=master", wire_type_name(message->type));
         return;
     }
+    if (message->type == WIRE_BEAT_REPLY && stands_by(node, &message->u.beat_reply))
+        return;
     note_master_message(node, message);
     if (message->type == WIRE_BEAT_REPLY)
         own_disk_on_reply(node, &message->u.beat_reply);

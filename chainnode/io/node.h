@@ -111,7 +111,8 @@ struct node {
     uint32_t chain_count; /* of the cluster, as the masters say; 0: not known yet */
     /* About: the core decides by its own. Read by the thread of figures. */
     atomic_uint_fast64_t lease_until_us;
-    bool is_ready; /* a master has accepted us */
+    bool is_ready;       /* a master has accepted us */
+    bool is_standing_by; /* it has logged that it waits to be needed as a donor (R148) */
     bool is_halted;
     enum err halt_err;
     bool has_damage;    /* the verifier knows of some */

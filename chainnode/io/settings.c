@@ -93,6 +93,9 @@ static size_t fill(struct node_settings *s, struct args_option options[OPTIONS_M
         {.name = "scrub-every", .kind = ARGS_DURATION, .value = &s->scrub_every_us,
          .initial = "168h", .minimum = 1000000, .maximum = 8760 * HOUR_US,
          .help = "interval between the starts of two background scrubs"},
+        {.name = "stand-by", .kind = ARGS_BOOL, .value = &s->stands_by, .initial = "true",
+         .help = "if the node was drained and removed, wait until a repair needs\n"
+                 "its data; false: exit unless one needs it now"},
         {.name = "foreground-single", .kind = ARGS_BOOL, .value = &s->foreground_single,
          .initial = "false",
          .help = "run without a supervisor; after a crash, failover waits for the lease"},

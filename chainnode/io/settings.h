@@ -36,6 +36,7 @@ struct node_settings {
     bool is_scrub_paced; /* --scrub-rate is auto */
     uint64_t scrub_every_us;
     bool foreground_single;
+    bool stands_by;
 
     /* Derived. */
     char masters[BOUND_MASTERS][BOUND_ADDRESS_BYTES + 1];

@@ -17,7 +17,6 @@
 #include "config_master/core/leader/lease.h"
 #include "config_master/core/leader/links.h"
 #include "config_master/core/leader/live.h"
-#include "config_master/core/leader/old_copies.h"
 #include "config_master/core/leader/publish.h"
 #include "config_master/core/leader/quotas.h"
 #include "config_master/core/leader/replan.h"
@@ -25,6 +24,9 @@
 #include "config_master/core/leader/rescue.h"
 #include "config_master/core/leader/space.h"
 #include "config_master/core/leader/topology.h"
+#include "config_master/core/retired/donors.h"
+#include "config_master/core/retired/inventory.h"
+#include "config_master/core/retired/orders.h"
 #include "config_master/core/snapshots/snapshots.h"
 #include "config_master/core/status/durability.h"
 #include "config_master/core/status/jobs.h"
@@ -141,6 +143,8 @@ static void accept(struct cm_core *core, struct cm_conn *conn, const struct wire
     cm_quotas_order(core, beat, message);
     cm_op_bucket_delete_told(core, beat);
     cm_coding_heard(core, beat);
+    if (cm_inventory_heard(core, live, beat))
+        reply->want_full_report = true;
     if (beat->coding_count > 0)
         reply->rescued_version = cm_rescued_version(core);
     if (live->stored_map != beat->stored_map)
@@ -149,7 +153,7 @@ static void accept(struct cm_core *core, struct cm_conn *conn, const struct wire
     if ((!is_fenced || PLANTED(R28_LEASE_AFTER_DECISION)) &&
         cm_lease_grant(core, node, live, reply)) {
         reply->next_session = core->state->last_session + 1;
-        cm_old_copies_order(core, beat, reply);
+        cm_orders_give(core, beat, message);
     }
     /* Last: these emit, which invalidates `message`. */
     cm_op_quota_heard(core);
@@ -160,6 +164,6 @@ static void accept(struct cm_core *core, struct cm_conn *conn, const struct wire
 
 void cm_beat(struct cm_core *core, struct cm_conn *conn, const struct wire_heartbeat *beat)
 {
-    if (cm_admit(core, conn, beat))
+    if (cm_admit(core, conn, beat, cm_donor_verdict(core, beat)))
         accept(core, conn, beat);
 }

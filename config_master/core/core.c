@@ -31,6 +31,7 @@
 #include "config_master/core/leader/split.h"
 #include "config_master/core/leader/stop.h"
 #include "config_master/core/leader/swap.h"
+#include "config_master/core/retired/orders.h"
 #include "config_master/core/snapshots/holds.h"
 #include "config_master/core/snapshots/scheduler.h"
 #include "config_master/core/snapshots/snapshots.h"
@@ -84,6 +85,7 @@ static void reset_chains(struct cm_core *core)
     cm_marks_reset(core);
     cm_split_reset(core);
     cm_jobs_reset(core);
+    cm_orders_reset(core);
 }
 
 struct cm_core *cm_core_new(const struct cm_options *options, uint64_t seed, uint64_t now_us)
@@ -116,6 +118,7 @@ void cm_core_free(struct cm_core *core)
     cm_admin_free(core);
     cm_snapshots_release(core);
     cm_coding_free(core);
+    cm_orders_reset(core);
     mem_free(core->status);
     cm_quotas_reset(core);
     cm_map_free(&core->lives);
@@ -561,6 +564,7 @@ static void on_tick(struct cm_core *core)
     cm_op_bucket_delete_tick(core);
     cm_snapshots_tick(core);
     cm_coding_tick(core);
+    cm_orders_tick(core);
 }
 
 static void on_proposed(struct cm_core *core, const struct cm_event *event)
@@ -569,6 +573,7 @@ static void on_proposed(struct cm_core *core, const struct cm_event *event)
     if (cm_admin_proposed(core, event->id, event->err))
         return;
     cm_marks_proposed(core, event->id);
+    cm_orders_proposed(core, event->id);
     cm_features_proposed(core, event->id);
     cm_time_proposed(core, event->id);
     cm_stop_proposed(core, event->id);

@@ -1,7 +1,9 @@
 #include "chainnode/core/replica/group_map.h"
 
+#include "base/features.h"
 #include "base/hash.h"
 #include "chainnode/core/format/stored_group.h"
+#include "chainnode/core/replica/orders.h"
 #include "chainnode/core/replica/snapshot_catalog.h"
 #include "chainnode/core/replica/stored_map.h"
 #include "chainnode/core/state/effects.h"
@@ -182,9 +184,15 @@ bool cn_slot_is_released(const struct cn_core *core, uint64_t group, uint32_t sl
     const struct wire_group *known = cn_group(core, group);
     if (known == NULL)
         return cn_group_is_retired(core, group);
-    /* A node that returns may find the group in need of what it has. */
-    return known->is_whole && !cn_slot_is_held(core, known, slot) &&
-           cn_group_margin(core, known) == known->m;
+    if (cn_slot_is_held(core, known, slot))
+        return false;
+    /* R112. A node that returns may find the group in need of what it has. */
+    if (core->features < FEATURES_RETIRED)
+        return known->is_whole && cn_group_margin(core, known) == known->m;
+    /* A slot completes within an epoch, so the order may arrive before the map that says so. */
+    return slot < known->slots_count && known->slots[slot].is_complete &&
+           cn_is_ordered(core,
+                         &(struct wire_retired){WIRE_RETIRED_SLOT, group, slot, known->epoch});
 }
 
 /* ---- reports ---- */

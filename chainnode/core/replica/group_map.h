@@ -34,7 +34,7 @@ bool cn_holder_is_alive(const struct cn_core *core, uint32_t node, const struct 
 /* Whether this node, on its present disk, is the slot's holder. A node holds at most one slot of a
  * group, but may be a former holder of others. */
 bool cn_slot_is_held(const struct cn_core *core, const struct wire_group *group, uint32_t slot);
-/* Whether this node may delete all that it stores of the slot (R112). */
+/* Whether this node may delete all that it stores of the slot (R147). */
 bool cn_slot_is_released(const struct cn_core *core, uint64_t group, uint32_t slot);
 
 /* For a job's `report` function: the coding report of the heartbeat that is being built, or NULL if

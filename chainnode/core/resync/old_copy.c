@@ -6,6 +6,7 @@
 #include "chainnode/core/integrity/counts.h"
 #include "chainnode/core/integrity/sync_rows.h"
 #include "chainnode/core/replica/lineage.h"
+#include "chainnode/core/replica/orders.h"
 #include "chainnode/core/state/effects.h"
 #include "chainnode/core/state/state.h"
 
@@ -55,9 +56,12 @@ void cn_old_copy_ordered(struct cn_core *core, const struct wire_beat_reply *rep
     const struct cn_chain *chain =
         reply->old_epoch == 0 ? NULL : cn_chain_get(core, reply->old_chain);
     if (chain == NULL || core->old_copy.is_given_up || !is_old(core, chain) ||
-        chain->epoch != reply->old_epoch || reply->beat < chain->report_sent_beat)
+        !cn_is_ordered(core,
+                       &(struct wire_retired){WIRE_RETIRED_REPLICA, chain->id, 0, chain->epoch}) ||
+        reply->beat < chain->report_sent_beat)
         return;
     core->old_copy.chain = chain->id;
+    core->old_copy.epoch = chain->epoch;
     core->old_copy.is_given_up = true;
     core->old_copy.is_marked = false;
     core->old_copy.step = 0;

@@ -4,6 +4,7 @@
 #include "config_master/core/admin/request.h"
 #include "config_master/core/coding/checks.h"
 #include "config_master/core/leader/context.h"
+#include "config_master/core/retired/donors.h"
 #include "config_master/core/state/apply_context.h"
 #include "config_master/core/status/outlook.h"
 
@@ -61,6 +62,12 @@ void cm_op_node_drain(struct cm_core *core, struct cm_request *request)
                          FEATURES_MOVES);
         return;
     }
+    if (node == NULL && request->b == WIRE_DRAIN_END && request->a <= UINT32_MAX &&
+        cm_donor_invite(core, (uint32_t)request->a)) {
+        cm_request_reply(core, request, ERR_BUSY, 0, 0, "node %llu is being admitted; try again",
+                         (unsigned long long)request->a);
+        return;
+    }
     if (node == NULL) {
         cm_request_reply(core, request, ERR_NOT_FOUND, 0, 0, "the cluster has no node %llu",
                          (unsigned long long)request->a);
@@ -114,6 +121,8 @@ void cm_apply_node_drain(struct cm_apply *apply, const struct cm_item *item,
         (item->u.node_drain.is_draining && !may_leave(apply->state, node->id, answer)))
         return;
     node->is_draining = item->u.node_drain.is_draining;
+    if (!node->is_draining && apply->state->features >= FEATURES_RETIRED)
+        cm_state_unretire(apply->state, &node->disk);
     end_moves(apply->state, node);
     if (apply->observer != NULL && apply->observer->on_drain != NULL)
         apply->observer->on_drain(apply->observer->context, node->id);

@@ -1,16 +1,17 @@
 #include "config_master/core/admin/op_node_remove.h"
 
 #include "config_master/core/admin/request.h"
-#include "config_master/core/coding/checks.h"
 #include "config_master/core/coding/survey.h"
 #include "config_master/core/leader/context.h"
-#include "config_master/core/leader/corruption.h"
 #include "config_master/core/leader/live.h"
+#include "config_master/core/retired/need.h"
 #include "config_master/core/state/apply_context.h"
 #include "config_master/core/state/group_table.h"
+#include "config_master/core/state/retired_table.h"
 
 /* False: chains or coding groups need it, and the answer says so. A failed holder may be removed,
- * because its slots go on naming its disk, and it can register again. A drained one cannot (R111).
+ * because its slots go on naming its disk, and it can register again. A drained one returns only
+ * as a donor (R148).
  */
 static bool is_free(const struct cm_state *state, const struct cm_node *node,
                     struct cm_answer *answer)
@@ -34,12 +35,24 @@ static bool is_free(const struct cm_state *state, const struct cm_node *node,
     return count == 0 && slots == 0;
 }
 
-/* A drained node's disk is refused from its removal on, and its operator is told to empty it. */
-static bool may_have_last_copy(struct cm_core *core, const struct cm_node *node)
+/* R146. Its operator is told that the disk may be emptied. */
+static bool refuse_if_needed(struct cm_core *core, struct cm_request *request,
+                             const struct cm_node *node)
 {
     if (cm_state_has_coding(core->state))
         cm_coding_survey(core);
-    return cm_coding_groups_left(core, node) > 0 || cm_corruption_needs_node(core, node->id);
+    const struct cm_blocker blocker = cm_retired_blocker(core, node);
+    if (blocker.need == CM_NEED_NONE)
+        return false;
+    struct text why = {0};
+    cm_blocker_print(&blocker, &why);
+    cm_request_reply(core, request, ERR_BUSY, 0, 0,
+                     "node %u may have the only copy of some data, because %s: start any node that "
+                     "is down, and see `catena status`. To give it up, stop it and run catena "
+                     "admin node-undrain %u first",
+                     node->id, text_cstr(&why), node->id);
+    text_release(&why);
+    return true;
 }
 
 void cm_op_node_remove(struct cm_core *core, struct cm_request *request)
@@ -73,14 +86,8 @@ void cm_op_node_remove(struct cm_core *core, struct cm_request *request)
         cm_request_reply(core, request, answer.err, 0, 0, "%s", answer.text);
         return;
     }
-    if (node->is_draining && may_have_last_copy(core, node)) {
-        cm_request_reply(core, request, ERR_BUSY, 0, 0,
-                         "node %u may have the only copy of missing or corrupt data: start it if "
-                         "it is down, and see `catena status`. To give it up, stop it and run "
-                         "catena admin node-undrain %u first",
-                         node->id, node->id);
+    if (node->is_draining && refuse_if_needed(core, request, node))
         return;
-    }
     struct cm_item item = {.kind = CM_ITEM_NODE_REMOVE};
     item.u.node_remove.node = node->id;
     item.u.node_remove.incarnation = node->incarnation;
@@ -97,7 +104,7 @@ void cm_apply_node_remove(struct cm_apply *apply, const struct cm_item *item,
     } else if (node->incarnation != item->u.node_remove.incarnation) {
         cm_answer_refuse(answer, ERR_BUSY, "node %u has been started again", node->id);
     } else if (is_free(apply->state, node, answer)) {
-        if (node->is_draining)
+        if (node->is_draining && !cm_node_is_donor(apply->state, node))
             cm_state_retire(apply->state, &node->disk);
         cm_state_remove_node(apply->state, node, apply->index);
         cm_apply_on_node(apply, item->u.node_remove.node, false);

@@ -13,6 +13,7 @@
 #include "config_master/core/leader/rescue.h"
 #include "config_master/core/leader/split.h"
 #include "config_master/core/leader/stop.h"
+#include "config_master/core/retired/donors.h"
 #include "config_master/core/snapshots/losses.h"
 #include "config_master/core/state/restore_pause.h"
 #include "config_master/core/status/alarms.h"
@@ -24,10 +25,11 @@
 #include "config_master/core/status/notices.h"
 #include "config_master/core/status/outlook.h"
 
-static void add_damaged_snapshots(const struct cm_core *core, struct wire_message *message)
+static void add_notice(const struct cm_core *core, struct wire_message *message,
+                       void (*print)(const struct cm_core *core, struct text *text))
 {
     struct text notice = {0};
-    cm_snapshot_losses_print(core, &notice);
+    print(core, &notice);
     if (notice.length > 0)
         cm_notice_add(message, text_cstr(&notice));
     text_release(&notice);
@@ -58,7 +60,8 @@ void cm_op_status(struct cm_core *core, uint64_t conn, const struct wire_admin *
         cm_quotas_status(core, message);
         cm_start_status(core, message);
         cm_master_stores_status(core, message);
-        add_damaged_snapshots(core, message);
+        add_notice(core, message, cm_snapshot_losses_print);
+        add_notice(core, message, cm_donors_print_notices);
         cm_layout_status(core, message);
         cm_durability_status(core, message);
         reply->time_ms = core->time.running_ms;

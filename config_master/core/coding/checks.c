@@ -290,20 +290,6 @@ enum err cm_coding_check_drain(struct cm_core *core, const struct cm_node *node,
     return ERR_OK;
 }
 
-uint32_t cm_coding_groups_left(const struct cm_core *core, const struct cm_node *node)
-{
-    uint32_t count = cm_state_slots(core->state, node);
-    if (count > 0)
-        return count;
-    for (uint32_t i = 0; i < core->state->groups.count; i++) {
-        const struct cm_group *group = &core->state->groups.items[i];
-        const struct cm_group_book *book = map_get(&core->coding->books, group->id);
-        count += group->state != WIRE_GROUP_RETIRED && (book == NULL || book->facts.is_short) &&
-                 cm_coding_may_store(core, node, group->id);
-    }
-    return count;
-}
-
 /* Nodes in maintenance count as away already, and so does a slot that is moving to one. */
 static bool needs_node(const struct cm_group_facts *facts, const struct cm_node *node)
 {

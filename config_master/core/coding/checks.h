@@ -21,10 +21,6 @@ bool cm_coding_needs_all_zones(struct cm_core *core, struct cm_shape shape);
 /* Whether a group of the shape leaves no running node on which a slot could be rebuilt. */
 bool cm_coding_lacks_spare(struct cm_core *core, struct cm_shape shape);
 
-/* The groups that keep a drained node from being empty, as of the latest survey: those that name
- * it, or else those that lack fragments which it may still store (R111). */
-uint32_t cm_coding_groups_left(const struct cm_core *core, const struct cm_node *node);
-
 /* These make their own survey. They return ERR_BUSY while another change is being committed, so
  * the caller passes the id of its own proposal to cm_coding_await(). */
 enum err cm_coding_check_drain(struct cm_core *core, const struct cm_node *node,

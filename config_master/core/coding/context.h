@@ -49,19 +49,22 @@ struct cm_group_facts {
     struct cm_slot_facts slots[BOUND_FRAGMENTS];
     uint32_t sources;
     int margin;
-    bool has_lost;   /* some holder has found a stripe that cannot be decoded */
-    bool is_short;   /* some stripe may be undecodable without the fragments of a former holder */
-    bool is_used;    /* some chain has stripes in it */
-    bool has_data;   /* it may have stripes */
-    bool is_exposed; /* it would not survive the loss of one of several hosts */
-    uint64_t load;   /* what one slot counts for in balancing */
-    bool is_changed; /* a change of it has been planned from these facts */
+    bool has_lost;     /* some holder has found a stripe that cannot be decoded */
+    bool is_short;     /* some stripe may be undecodable without the fragments of a former holder */
+    bool is_confirmed; /* each running source has reported; a holder, in this epoch (R109) */
+    bool is_used;      /* some chain has stripes in it */
+    bool has_data;     /* it may have stripes */
+    bool is_exposed;   /* it would not survive the loss of one of several hosts */
+    uint64_t load;     /* what one slot counts for in balancing */
+    bool is_changed;   /* a change of it has been planned from these facts */
 };
 
 struct cm_group_book {
     struct cm_group_facts facts;
-    uint64_t slot_bytes; /* the size of a slot, as last known */
-    uint64_t unsound_us; /* when it last lacked a slot, or a holder's confirmation */
+    uint64_t surveyed_version; /* of the group that `facts` describe */
+    uint64_t wanted_back_us;   /* when a pass last found a slot that is to return; 0: never */
+    uint64_t slot_bytes;       /* the size of a slot, as last known */
+    uint64_t unsound_us;       /* when it last lacked a slot, or a holder's confirmation */
     struct cm_coding_progress rebuild;
 };
 

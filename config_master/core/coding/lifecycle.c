@@ -1,10 +1,12 @@
 #include "config_master/core/coding/lifecycle.h"
 
+#include "base/features.h"
 #include "base/planted.h"
 #include "config_master/core/coding/survey.h"
 #include "config_master/core/leader/disks.h"
 #include "config_master/core/leader/live.h"
 #include "config_master/core/leader/space.h"
+#include "config_master/core/retired/need.h"
 #include "config_master/core/state/bucket_snapshots.h"
 
 enum {
@@ -77,18 +79,21 @@ static bool is_unused(const struct cm_core *core, const struct cm_group_facts *f
     return unknown < facts->group->shape.k;
 }
 
-static bool may_release(const struct cm_core *core, const struct cm_group_book *book)
+/* R112: below FEATURES_RETIRED, a mark in the map stands for the orders to all former holders. */
+static bool should_be_whole(const struct cm_core *core, const struct cm_group *group)
 {
-    if (PLANTED(R112_RELEASED_EARLY))
-        return cm_group_is_complete(book->facts.group);
-    uint64_t grace_us =
-        cm_state_setting(core->state, "delete-after", CM_DELETE_AFTER_SECONDS) * 1000000;
-    return core->now_us > book->unsound_us + grace_us;
+    if (core->state->features >= FEATURES_RETIRED)
+        return false;
+    enum cm_need need = cm_retired_need(core, WIRE_RETIRED_SLOT, group->id, NULL);
+    return group->is_whole ? need != CM_NEED_REPAIR : need == CM_NEED_NONE;
 }
 
 bool cm_group_advance(struct cm_core *core, struct cm_group_book *book, struct cm_group *next)
 {
     const struct cm_group_facts *facts = &book->facts;
+    for (uint32_t i = 0; i < cm_shape_width(next->shape); i++)
+        if (facts->slots[i].is_wanted_back)
+            book->wanted_back_us = core->now_us;
     enum wire_group_state state = should_be_open(core, facts) ? WIRE_GROUP_OPEN : WIRE_GROUP_CLOSED;
     if (next->state == WIRE_GROUP_CLOSED && !is_wanted(core, facts) && is_unused(core, facts))
         state = WIRE_GROUP_RETIRED;
@@ -97,7 +102,7 @@ bool cm_group_advance(struct cm_core *core, struct cm_group_book *book, struct c
         next->epoch++;
         return true;
     }
-    next->is_whole = next->is_whole ? !facts->has_lost : may_release(core, book);
+    next->is_whole = should_be_whole(core, facts->group);
     return next->is_whole != facts->group->is_whole;
 }
 
@@ -138,8 +143,10 @@ bool cm_group_create(struct cm_core *core, struct cm_shape shape, struct cm_grou
     if (!pl_group_fill(&coding->holders, &members, cm_shape_width(shape), coding->growth,
                        core->state->applied + coding->proposals))
         return false;
-    *ret_group =
-        (struct cm_group){.epoch = 1, .shape = shape, .state = WIRE_GROUP_OPEN, .is_whole = true};
+    *ret_group = (struct cm_group){.epoch = 1,
+                                   .shape = shape,
+                                   .state = WIRE_GROUP_OPEN,
+                                   .is_whole = core->state->features < FEATURES_RETIRED};
     for (uint32_t i = 0; i < members.count; i++) {
         const struct cm_coding_node *node =
             coding->by_position[members.members[i] - coding->holders.items];

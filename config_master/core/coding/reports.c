@@ -2,7 +2,6 @@
 
 #include <stdlib.h>
 
-#include "config_master/core/leader/live.h"
 #include "config_master/core/state/node_profile.h"
 
 /* A node that has nothing left to report stops sending reports. */
@@ -23,23 +22,6 @@ void cm_coding_node_forget_report(struct cm_coding_node *node)
     wire_message_release(&node->message);
     node->message.type = WIRE_NONE;
     node->report = NULL;
-}
-
-bool cm_coding_may_store(const struct cm_core *core, const struct cm_node *node, uint64_t group)
-{
-    const struct cm_live *live = map_get(&core->lives, node->id);
-    if (live == NULL || !cm_is_alive(core, node->id))
-        return true;
-    const struct cm_coding_node *known = map_get(&core->coding->nodes, node->id);
-    if (known == NULL || known->message.type == WIRE_NONE ||
-        known->message.u.heartbeat.incarnation != node->incarnation)
-        return core->now_us < live->alive_since_us + REPORT_LIFE_US ||
-               core->now_us < core->since_us + REPORT_LIFE_US;
-    const struct wire_coding_report *report = known->message.u.heartbeat.coding;
-    for (uint32_t i = 0; i < report->slots_count; i++)
-        if (report->slots[i].group == group && report->slots[i].bytes > 0)
-            return true;
-    return false;
 }
 
 static bool completes_a_slot(const struct cm_state *state, uint32_t node,

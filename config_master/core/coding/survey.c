@@ -164,6 +164,7 @@ static void begin_group(struct cm_core *core, const struct cm_group *group)
     }
     coding->by_margin[coding->group_count++] = book;
     book->facts = (struct cm_group_facts){.group = group};
+    book->surveyed_version = group->version;
     for (uint32_t i = 0; i < cm_shape_width(group->shape); i++) {
         const struct wire_group_slot *slot = &group->slots[i];
         struct cm_slot_facts *facts = &book->facts.slots[i];
@@ -238,11 +239,24 @@ static bool may_be_short(const struct cm_group_facts *facts)
 {
     for (uint32_t i = 0; i < cm_shape_width(facts->group->shape); i++) {
         const struct cm_slot_facts *slot = &facts->slots[i];
-        if ((slot->source != NULL && (slot->source->report == NULL || !slot->is_available)) ||
+        if ((slot->source != NULL && !slot->is_available) ||
             (slot->report != NULL && slot->report->lacking > 0))
             return true;
     }
     return facts->margin < 0;
+}
+
+static bool is_confirmed(const struct cm_group_facts *facts)
+{
+    for (uint32_t i = 0; i < cm_shape_width(facts->group->shape); i++) {
+        const struct cm_coding_node *source = facts->slots[i].source;
+        const struct wire_slot_report *report = cm_slot_report(facts, i);
+        if (source != NULL &&
+            (facts->group->slots[i].is_complete ? report == NULL || !report->is_complete
+                                                : source->report == NULL))
+            return false;
+    }
+    return true;
 }
 
 static void measure_group(struct cm_core *core, struct cm_group_book *book)
@@ -250,15 +264,12 @@ static void measure_group(struct cm_core *core, struct cm_group_book *book)
     struct cm_group_facts *facts = &book->facts;
     struct cm_shape shape = facts->group->shape;
     uint32_t reported = 0;
-    uint32_t confirmed = 0;
     uint64_t largest = 0;
     for (uint32_t i = 0; i < cm_shape_width(shape); i++) {
         const struct wire_slot_report *report = facts->slots[i].report;
         if (report == NULL)
             continue;
         reported += facts->group->slots[i].is_complete;
-        confirmed += facts->group->slots[i].is_complete && report->is_complete &&
-                     report->epoch == facts->group->epoch;
         largest = report->bytes > largest ? report->bytes : largest;
     }
     if (reported > 0)
@@ -270,7 +281,8 @@ static void measure_group(struct cm_core *core, struct cm_group_book *book)
     const struct pl_group members = cm_group_members(facts, BOUND_FRAGMENTS);
     facts->is_exposed = core->coding->holders.hosts > 1 && members.count > 0 &&
                         pl_group_hosts_tolerated(&members) == 0;
-    if (facts->margin < shape.m || confirmed < cm_shape_width(shape))
+    facts->is_confirmed = is_confirmed(facts);
+    if (facts->margin < shape.m || !facts->is_confirmed || !cm_group_is_complete(facts->group))
         book->unsound_us = core->now_us;
 }
 

@@ -13,6 +13,7 @@ enum admission {
     ADMISSION_REGISTER, /* a new one, nothing speaks against it */
     ADMISSION_HOLD,     /* not yet: the known one may be alive */
     ADMISSION_REFUSE,   /* an impostor: stop */
+    ADMISSION_STAND_BY, /* a removed disk that nothing needs now (R148) */
     ADMISSION_RENUMBER, /* a former disk of the node: restart with a higher incarnation (D59) */
 };
 
@@ -91,8 +92,35 @@ static enum admission hold_or_refuse(struct cm_core *core, struct cm_live *live,
     return cm_has_answered(live, pretender->challenge) ? ADMISSION_REFUSE : ADMISSION_HOLD;
 }
 
+static enum admission decide_donor(enum cm_donor donor, const char **ret_why)
+{
+    static const char *const reasons[] = {
+        [CM_DONOR_UNDECIDED] =
+            "it was drained and removed; waiting to see whether a repair needs it",
+        [CM_DONOR_NOT_NEEDED] =
+            "it was drained and removed, and no repair needs its data now. It is admitted as a "
+            "donor if it is started while data is missing or corrupt. To use this machine again, "
+            "start it with an empty directory",
+        [CM_DONOR_JUST_REMOVED] =
+            "it was drained and removed. Start it again if a repair needs its data; to use this "
+            "machine again, start it with an empty directory",
+        [CM_DONOR_ID_IN_USE] =
+            "this disk was drained and removed, and another disk has its id now. To use it as a "
+            "donor, stop and remove that node first; or read its objects with catena salvage",
+        [CM_DONOR_TOO_EARLY] =
+            "it was drained and removed. It can be a donor from feature level 10 on (see catena "
+            "status); to use this machine again, start it with an empty directory",
+    };
+    *ret_why = reasons[donor];
+    if (donor == CM_DONOR_NEEDED)
+        return ADMISSION_REGISTER;
+    if (donor == CM_DONOR_UNDECIDED)
+        return ADMISSION_HOLD;
+    return donor == CM_DONOR_NOT_NEEDED ? ADMISSION_STAND_BY : ADMISSION_REFUSE;
+}
+
 static enum admission decide(struct cm_core *core, const struct wire_heartbeat *beat,
-                             const char **ret_why, enum err *ret_err)
+                             enum cm_donor donor, const char **ret_why, enum err *ret_err)
 {
     const struct cm_node *known = cm_state_node(core->state, beat->node);
     if (beat->founding > core->state->founding) {
@@ -112,13 +140,11 @@ static enum admission decide(struct cm_core *core, const struct wire_heartbeat *
                    "one. To go back, copy the objects to a new cluster of the older release";
         return ADMISSION_REFUSE;
     }
-    *ret_err = ERR_DUPLICATE_ID;
-    if (known == NULL && cm_state_is_retired(core->state, &beat->disk)) {
+    if (donor != CM_DONOR_NONE) {
         *ret_err = ERR_WRONG_DISK;
-        *ret_why = "it was drained and removed, and its data is no longer needed; to use this "
-                   "machine again, start it with an empty directory";
-        return ADMISSION_REFUSE;
+        return decide_donor(donor, ret_why);
     }
+    *ret_err = ERR_DUPLICATE_ID;
     if (known == NULL)
         return ADMISSION_REGISTER;
     struct cm_live *live = cm_live(core, beat->node);
@@ -178,7 +204,8 @@ static void propose_registration(struct cm_core *core, const struct wire_heartbe
     live->registering_incarnation = beat->incarnation;
 }
 
-bool cm_admit(struct cm_core *core, const struct cm_conn *conn, const struct wire_heartbeat *beat)
+bool cm_admit(struct cm_core *core, const struct cm_conn *conn, const struct wire_heartbeat *beat,
+              enum cm_donor donor)
 {
     if (!core->is_leader) {
         cm_refuse_not_leader(core, conn->conn, 0);
@@ -193,7 +220,7 @@ bool cm_admit(struct cm_core *core, const struct cm_conn *conn, const struct wir
         return false;
     }
     enum err err = ERR_OK;
-    switch (decide(core, beat, &why, &err)) {
+    switch (decide(core, beat, donor, &why, &err)) {
     case ADMISSION_ACCEPT:
         return true;
     case ADMISSION_REGISTER:
@@ -210,10 +237,15 @@ bool cm_admit(struct cm_core *core, const struct cm_conn *conn, const struct wir
         break;
     case ADMISSION_HOLD: {
         struct wire_message *message = cm_emit_beat_reply(core, conn, beat, ERR_NOT_READY);
-        message->u.beat_reply.text = cm_message_format(
-            message,
-            "node %u: waiting for the heartbeat timeout of the previous process with this id",
-            beat->node);
+        if (donor == CM_DONOR_NONE)
+            why = "waiting for the heartbeat timeout of the previous process with this id";
+        message->u.beat_reply.text = cm_message_format(message, "node %u: %s", beat->node, why);
+        break;
+    }
+    case ADMISSION_STAND_BY: {
+        struct wire_message *message = cm_emit_beat_reply(core, conn, beat, err);
+        message->u.beat_reply.text = cm_message_format(message, "node %u: %s", beat->node, why);
+        message->u.beat_reply.may_stand_by = true;
         break;
     }
     case ADMISSION_RENUMBER: {

@@ -164,10 +164,9 @@ struct cm_timeline {
 struct cm_retired_book {
     struct cm_writer changes; /* for the next proposal */
     uint64_t proposal;        /* id, 0: none */
-    bool is_donor_waiting;    /* a removed disk has asked since the last survey */
     uint64_t surveyed_us;     /* when the next two fields were computed; 0: never */
-    bool needs_donors;        /* some chain or coding group needs a repair (R148) */
-    bool lacks_reports;       /* it is not known yet whether one does */
+    uint64_t needed_since_us; /* some data has needed a repair since then (R148); 0: none does */
+    bool may_need_donors;     /* some does, or reports are missing */
 };
 
 struct cm_core {

@@ -24,32 +24,11 @@ static uint32_t reporter(const struct cm_core *core, uint32_t chain, uint32_t fl
     return 0;
 }
 
-bool cm_corruption_needs_stale(const struct cm_core *core, uint32_t chain)
-{
-    uint32_t founded = core->state->chains_founded;
-    uint32_t step = founded == 0 ? core->book_count : founded;
-    /* The numbers of all chains that come from one chain differ by multiples of `founded`. */
-    for (uint32_t other = chain; other < core->book_count; other += step)
-        if (reporter(core, other, WIRE_REPORT_CORRUPT) != 0)
-            return true;
-    return false;
-}
-
 static bool was_asked(const struct cm_core *core, uint32_t node)
 {
     const struct cm_live *live = map_get(&core->lives, node);
     return live != NULL && cm_is_alive(core, node) &&
            core->now_us >= live->alive_since_us + ASKED_US;
-}
-
-bool cm_corruption_needs_node(const struct cm_core *core, uint32_t node)
-{
-    if (was_asked(core, node))
-        return false;
-    for (uint32_t chain = 0; chain < core->book_count; chain++)
-        if (reporter(core, chain, WIRE_REPORT_CORRUPT | WIRE_REPORT_ROTTEN) != 0)
-            return true;
-    return false;
 }
 
 bool cm_corruption_holds_split(const struct cm_core *core, uint32_t chain)

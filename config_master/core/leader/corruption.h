@@ -6,11 +6,6 @@
 #include "base/text.h"
 #include "config_master/core/cm_core.h"
 
-/* Whether a stale replica of this chain may have the only intact copy of a chunk: the chain, or one
- * that was split off it, has corrupt chunks that are not repaired. */
-bool cm_corruption_needs_stale(const struct cm_core *core, uint32_t chain);
-/* Whether some chain has corruption for which it has not been able to ask this node. */
-bool cm_corruption_needs_node(const struct cm_core *core, uint32_t node);
 /* Whether the chain has corrupt chunks that may still be repaired. A split has to wait for that: a
  * node that missed it is resynced to one half, which deletes its chunks of the other. */
 bool cm_corruption_holds_split(const struct cm_core *core, uint32_t chain);

@@ -4,7 +4,6 @@
 #include "config_master/core/leader/books.h"
 #include "config_master/core/leader/context.h"
 #include "config_master/core/leader/marks.h"
-#include "config_master/core/leader/old_copies.h"
 #include "config_master/core/leader/replan.h"
 #include "config_master/core/leader/split.h"
 #include "config_master/core/state/membership.h"
@@ -68,7 +67,8 @@ void cm_reports_record(struct cm_core *core, struct wire_member sender,
     struct cm_seen *seen = seen_place(core, report->chain, sender.node);
     if (seen == NULL)
         return;
-    cm_old_copies_told(core, report);
+    if (((seen->flags | report->flags) & CM_REPORT_DAMAGE) != 0)
+        core->books[report->chain].unsound_us = core->now_us;
     if (cm_member_equal(seen->member, sender) && seen->epoch == report->epoch &&
         seen->flags == report->flags) {
         note_positions(seen, report);

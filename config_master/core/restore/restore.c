@@ -660,6 +660,7 @@ struct buf *cm_restore_state(struct cm_restore *restore, uint64_t made_ms, uint6
         cm_restore_groups(state, restore->newest.pages, restore->newest.count, index);
     }
     settle_nodes(restore, index);
+    cm_state_clear_retired_copies(state); /* the nodes report them again */
     restore_chains(restore, index, is_newer);
     for (uint32_t i = 0; i < state->bucket_count; i++)
         cm_state_touch_bucket(state, state->buckets[i], index);

@@ -1,6 +1,7 @@
 #include "config_master/core/state/apply_nodes.h"
 
 #include "base/contract.h"
+#include "base/features.h"
 #include "base/planted.h"
 #include "config_master/core/state/apply_context.h"
 #include "config_master/core/state/cm_state.h"
@@ -49,10 +50,11 @@ void cm_apply_register_node(struct cm_apply *apply, const struct cm_item *item)
     if (node != NULL && incarnation <= node->incarnation)
         return;
     if (node == NULL) {
-        if (state->node_count == BOUND_NODES ||
-            cm_state_is_retired(state, &item->u.register_node.disk))
+        bool is_donor = cm_state_is_retired(state, &item->u.register_node.disk);
+        if (state->node_count == BOUND_NODES || (is_donor && state->features < FEATURES_RETIRED))
             return;
         node = cm_state_add_node(state, id);
+        node->is_draining = is_donor;
         node->disk_since = incarnation;
         cm_history_registered(state, node, apply->index);
     } else {

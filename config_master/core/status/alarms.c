@@ -10,6 +10,7 @@
 #include "config_master/core/leader/live.h"
 #include "config_master/core/leader/marks.h"
 #include "config_master/core/leader/node_start.h"
+#include "config_master/core/retired/donors.h"
 #include "config_master/core/snapshots/scheduler.h"
 #include "config_master/core/state/group_table.h"
 #include "config_master/core/status/certificates.h"
@@ -140,6 +141,7 @@ static const struct source sources[] = {
     {.of_chain = print_chain},
     {.of_cluster = cm_layout_print},
     {.of_cluster = cm_layout_print_drain},
+    {.of_cluster = cm_donors_print_alarms},
     /* Background jobs. */
     {.of_cluster = cm_jobs_print_stuck},
     {.of_cluster = cm_coding_print_jobs},

@@ -140,19 +140,6 @@ static void print_unreadable(const struct cm_group_facts *worst, uint32_t count,
         text_append(text, " with their old disks. ");
 }
 
-static void print_needed_nodes(const struct cm_core *core, struct text *text)
-{
-    for (uint32_t i = 0; i < core->state->node_count; i++) {
-        const struct cm_node *node = core->state->nodes[i];
-        if (node->is_draining && cm_state_slots(core->state, node) == 0 &&
-            cm_coding_groups_left(core, node) > 0)
-            text_append(text,
-                        "The drain of node %u cannot finish, because it may have the missing "
-                        "fragments: keep its disk, and start it if it is down. ",
-                        node->id);
-    }
-}
-
 static void print_degraded(const struct wire_coding_status *status, const char *advice,
                            struct text *text)
 {
@@ -187,7 +174,6 @@ void cm_coding_print_margins(const struct cm_core *core, struct text *text)
                     (unsigned long long)unknown);
     if (status.groups_unreadable > 0) {
         print_unreadable(&coding->by_margin[0]->facts, status.groups_unreadable, text);
-        print_needed_nodes(core, text);
     }
     if (status.groups_degraded > status.groups_unreadable && coding->slots_homeless > 0)
         print_degraded(

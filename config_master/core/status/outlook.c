@@ -2,7 +2,6 @@
 
 #include "base/contract.h"
 #include "base/text.h"
-#include "config_master/core/coding/checks.h"
 #include "config_master/core/leader/books.h"
 #include "config_master/core/leader/candidates.h"
 #include "config_master/core/leader/conn.h"
@@ -13,6 +12,8 @@
 #include "config_master/core/leader/node_start.h"
 #include "config_master/core/leader/patience.h"
 #include "config_master/core/leader/space.h"
+#include "config_master/core/retired/need.h"
+#include "config_master/core/state/group_table.h"
 #include "config_master/core/state/node_history.h"
 #include "config_master/core/status/certificates.h"
 
@@ -68,9 +69,21 @@ void cm_outlook_drain(struct cm_core *core, const struct cm_node *node,
     const struct cm_live *live = cm_live(core, node->id);
     reply->moves.bytes_left += live == NULL ? 0 : live->space.fragments;
     struct wire_drain *drain = cm_message_alloc(message, sizeof *drain);
-    *drain = (struct wire_drain){node->id, chains, cm_coding_groups_left(core, node)};
+    *drain = (struct wire_drain){node->id, chains, cm_state_slots(core->state, node)};
     reply->drains = drain;
     reply->drains_count = 1;
+}
+
+/* Once the node has no role left, what still needs its retired copies keeps the drain open. */
+static struct wire_drain drain_of(const struct cm_core *core, const struct cm_node *node)
+{
+    struct wire_drain drain = {node->id, cm_state_memberships(core->state, node->id, NULL),
+                               cm_state_slots(core->state, node)};
+    if (drain.chains > 0 || drain.slots > 0)
+        return drain;
+    const struct cm_blocker blocker = cm_retired_blocker(core, node);
+    return (struct wire_drain){node->id, blocker.counts[WIRE_RETIRED_REPLICA],
+                               blocker.counts[WIRE_RETIRED_SLOT]};
 }
 
 static void fill_drains(const struct cm_core *core, struct wire_message *message)
@@ -81,10 +94,7 @@ static void fill_drains(const struct cm_core *core, struct wire_message *message
     for (uint32_t i = 0; i < core->state->node_count; i++) {
         const struct cm_node *node = core->state->nodes[i];
         if (node->is_draining)
-            drains[count++] =
-                (struct wire_drain){.node = node->id,
-                                    .chains = cm_state_memberships(core->state, node->id, NULL),
-                                    .slots = cm_coding_groups_left(core, node)};
+            drains[count++] = drain_of(core, node);
     }
     message->u.admin_reply.drains = drains;
     message->u.admin_reply.drains_count = count;

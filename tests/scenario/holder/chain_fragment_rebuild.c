@@ -52,6 +52,23 @@ START_TEST(a_move_copies_and_the_former_holder_waits_for_the_masters)
 }
 END_TEST
 
+/* R147. The group's mark in the map counts only below the level of orders (R112). */
+START_TEST(a_former_holder_deletes_its_slot_only_on_an_order)
+{
+    group_begin(10);
+    group.world->are_orders_off = true;
+    group_assign(0, GROUP_SPARE);
+    group_wait(3);
+    group_complete(0);
+    group_wait(3);
+    ck_assert_uint_eq(group_intact(1, 0), 10);
+    group.world->are_orders_off = false;
+    group_wait(2);
+    ck_assert_uint_eq(kv_memory_count(group.world->nodes[1].store, CN_FAMILY_CHUNKS), 0);
+    group_end();
+}
+END_TEST
+
 START_TEST(a_move_decodes_what_the_former_holder_has_lost)
 {
     group_begin(10);
@@ -502,6 +519,7 @@ SUITE_MAIN("chain_fragment_rebuild",
            a_former_holder_keeps_a_live_stripe_until_its_successor_has_it,
            a_rebuild_reads_k_fragments_of_each_stripe,
            a_move_copies_and_the_former_holder_waits_for_the_masters,
+           a_former_holder_deletes_its_slot_only_on_an_order,
            a_move_decodes_what_the_former_holder_has_lost, one_list_is_not_enough,
            a_stripe_that_the_old_epoch_still_stores_is_not_missed,
            a_rebuild_begins_with_few_stripes, a_silent_sibling_delays_only_the_first_fetches,

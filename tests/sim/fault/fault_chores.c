@@ -3,8 +3,9 @@
 #include <string.h>
 
 #include "base/contract.h"
-#include "config_master/core/coding/checks.h"
+#include "config_master/core/retired/need.h"
 #include "config_master/core/state/cm_state.h"
+#include "config_master/core/state/group_table.h"
 #include "config_master/server/server.h"
 #include "tests/sim/event/events.h"
 #include "tests/sim/fault/faults.h"
@@ -112,8 +113,9 @@ static void wait_until_empty(struct chore *chore)
     const struct cm_node *known = state == NULL ? NULL : cm_state_node(state, chore->node);
     if (known != NULL && known->is_draining && faults.swap.stage == CHORE_IDLE &&
         !corruption_is_present(chore->world) &&
-        cm_state_memberships(state, chore->node, NULL) == 0 &&
-        cm_coding_groups_left(leader, known) == 0 && !corruption_has_missing_chunks(chore->world)) {
+        cm_state_memberships(state, chore->node, NULL) == 0 && cm_state_slots(state, known) == 0 &&
+        cm_retired_blocker(leader, known).need == CM_NEED_NONE &&
+        !corruption_has_missing_chunks(chore->world)) {
         struct sim_process *node = process_find(chore->world, SIM_NODE, chore->node);
         world_trace(chore->world, "operator: %s is empty", node->name);
         chore->stage = CHORE_NODE_REMOVE;

@@ -116,6 +116,8 @@ static enum cli_exit start_process(const struct cli *cli, struct local_cluster *
         arguments[count++] = "--masters";
         arguments[count++] = masters;
     }
+    if (is_node)
+        arguments[count++] = "--stand-by=false";
     if (!is_node && !cluster->is_founded)
         arguments[count++] = "--bootstrap";
     char *certificate = local_certificate(cluster, process);

@@ -35,7 +35,8 @@ static enum cli_exit let_go(struct up *up, const struct catena_cluster *cluster)
         if (view_node(cluster, process->id) != NULL)
             return ended_at_once(up, process);
         up_end_waiting_line(up);
-        cli_note(up->cli, "node %u was removed from the cluster; its directory is not needed: %s",
+        cli_note(up->cli,
+                 "node %u was removed from the cluster; no repair needs its directory now: %s",
                  (unsigned)process->id, process->dir);
         local_cluster_drop(&up->cluster, i);
         enum cli_exit exit = local_cluster_write(up->cli, &up->cluster);

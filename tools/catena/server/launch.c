@@ -81,6 +81,7 @@ static void plan_daemon(const struct server *server, const struct peers_plan *pl
     add_metrics_port(&server->settings, child, is_node ? 1 + volume : 0);
     if (is_node) {
         add_option(child, "host", plan->host);
+        add_option(child, "stand-by", "false"); /* the server itself tries again */
         add_option(child, "zone", server->settings.values[SERVER_ZONE]);
     } else if (server->settings.values[SERVER_CLUSTER_SECRET] == NULL) {
         /* No other master can join, so a random election timeout would only delay the start. */

@@ -200,6 +200,23 @@ static void take_report(struct world *world, struct world_node *node,
         row->is_damaged = (report->flags & WIRE_REPORT_DAMAGED) != 0;
 }
 
+/* From FEATURES_RETIRED on, orders release the former holders of a group that a test calls whole. */
+static uint32_t order_slots(const struct world *world, uint32_t node, struct wire_retired *orders)
+{
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < world->groups_count && world->features >= FEATURES_RETIRED; i++) {
+        const struct wire_group *group = &world->groups[i];
+        bool is_sound = group->is_whole && !world->are_orders_off;
+        for (uint32_t slot = 0; slot < group->slots_count && is_sound; slot++)
+            is_sound = world->nodes[group->slots[slot].node].core != NULL;
+        for (uint32_t slot = 0; slot < group->slots_count && is_sound; slot++)
+            if (group->slots[slot].node != node)
+                orders[count++] =
+                    (struct wire_retired){WIRE_RETIRED_SLOT, group->id, slot, group->epoch};
+    }
+    return count;
+}
+
 static void heartbeat(struct world *world, struct world_node *node,
                       const struct wire_heartbeat *beat)
 {
@@ -219,6 +236,7 @@ static void heartbeat(struct world *world, struct world_node *node,
         return;
     if (beat->wants_time && world->running_ms > world->time_ms)
         world->time_ms = world->running_ms;
+    struct wire_retired orders[WIRE_ORDERS_MAX];
     struct wire_message reply = {.type = WIRE_BEAT_REPLY};
     reply.u.beat_reply = (struct wire_beat_reply){
         .beat = beat->beat,
@@ -236,6 +254,8 @@ static void heartbeat(struct world *world, struct world_node *node,
         .rescued_version = world->rescued_version,
         .old_chain = beat->old_chain,
         .old_epoch = world->gives_up_old ? beat->old_epoch : 0,
+        .orders = orders,
+        .orders_count = order_slots(world, node->id, orders),
     };
     if (!world->are_leases_off)
         node->lease_until_us = world->now_us + world->lease_us;

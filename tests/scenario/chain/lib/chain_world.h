@@ -127,6 +127,7 @@ struct world {
     uint32_t scan_work;         /* of the nodes that start from now on (struct cn_options) */
     uint64_t key_log_bytes_max; /* for nodes that start from now on; 0: the default */
     bool are_resyncs_full;      /* as if no key log reached back far enough (R65) */
+    bool are_orders_off; /* no former holder is released, whatever the map says (R147) */
     bool gives_up_old; /* the master needs no copy of a chain that its node has left (R44) */
 
     struct world_message *queue;

@@ -205,7 +205,10 @@ START_TEST(a_drained_node_that_is_down_is_not_removed_while_it_may_have_a_lost_c
     world_restart(&world, 2);
     run_whole(1000000);
     ck_assert_int_eq(admin(WIRE_ADMIN_NODE_REMOVE, 2, 0, ""), ERR_BUSY);
-    run_whole(6000000); /* it has been asked, and does not have the chunk */
+    run_whole(6000000); /* time proves nothing */
+    ck_assert_int_eq(admin(WIRE_ADMIN_NODE_REMOVE, 2, 0, ""), ERR_BUSY);
+    world_node(&world, world_row(&world, 0)->members[0].node)->losses[0] = 0;
+    run_whole(200000);
     ck_assert_int_eq(admin(WIRE_ADMIN_NODE_REMOVE, 2, 0, ""), ERR_OK);
 }
 END_TEST

@@ -84,11 +84,13 @@ struct world_node {
     uint64_t last_lease_map_version;
     struct wire_scrub scrub; /* as it tells; it obeys the masters' orders at once */
     uint64_t scrubs_begun;
-    struct wire_job job;         /* reported in each heartbeat, unless its kind is 0 */
-    uint64_t incarnation_above;  /* of the newest BEAT_REPLY */
-    uint32_t old_chain;          /* it asks whether its copy may go, in each heartbeat (R44) */
-    uint64_t old_epoch;          /* 0: it does not */
-    bool may_delete;             /* the newest answer */
+    struct wire_job job;        /* reported in each heartbeat, unless its kind is 0 */
+    uint64_t incarnation_above; /* of the newest BEAT_REPLY */
+    uint32_t old_chain;         /* it asks whether its copy may go, in each heartbeat (R44) */
+    uint64_t old_epoch;         /* 0: it does not */
+    bool may_delete;            /* the newest answer */
+    struct wire_retired orders[WIRE_ORDERS_MAX]; /* of the newest BEAT_REPLY (R147) */
+    uint32_t order_count;
     struct wire_vacancy vacancy; /* in each heartbeat; bucket 0: none (R54) */
     struct wire_vacancy locked;  /* a bucket with a lock, in each heartbeat; 0: none (R57) */
     struct wire_cut_report cut;  /* of the snapshot that its map is holding for; snapshot 0: none */

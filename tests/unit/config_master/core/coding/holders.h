@@ -46,6 +46,16 @@ static inline void install_groups(const struct world_node *node, const struct wi
             ck_abort_msg("an invalid group was published");
 }
 
+static inline bool is_released(const struct world_node *node, const struct cm_group *group,
+                               uint8_t slot)
+{
+    for (uint32_t i = 0; i < node->order_count; i++)
+        if (node->orders[i].subject == group->id && node->orders[i].part == slot &&
+            node->orders[i].epoch == group->epoch)
+            return true;
+    return group->is_whole;
+}
+
 static inline bool report_slot(const struct world_node *node, uint32_t index, uint8_t slot,
                                struct wire_slot_report *ret_report)
 {
@@ -56,7 +66,7 @@ static inline bool report_slot(const struct world_node *node, uint32_t index, ui
         group->slots[slot].node == node->id && uuid_equal(&group->slots[slot].disk, &node->disk);
     if (is_held && !group->slots[slot].is_complete && !holder->is_stalled)
         *bytes = coded_bytes[index];
-    if (!is_held && group->is_whole)
+    if (!is_held && is_released(node, group, slot))
         *bytes = 0;
     *ret_report = (struct wire_slot_report){
         .group = group->id,
