@@ -364,7 +364,7 @@ static uint64_t next_after_conflict(const struct raft *raft,
 }
 
 static void receive_failure(struct raft *raft, struct raft_peer *peer,
-                            const struct wire_raft_appended *answer)
+                            const struct wire_raft_appended *answer, bool is_newest)
 {
     bool is_empty = answer->conflict_term == 0 && answer->conflict_index == 1;
     if (is_empty && peer->is_member && answer->round > peer->member_since_round) {
@@ -375,6 +375,9 @@ static void receive_failure(struct raft *raft, struct raft_peer *peer,
     if (peer->flow == RAFT_FLOW_SNAPSHOT || answer->conflict_index == 0 || peer->lost_disk)
         return;
     uint64_t next = next_after_conflict(raft, answer);
+    /* It lacks what it has acknowledged: its directory was replaced by an older copy. */
+    if (is_newest && next <= peer->match)
+        peer->match = 0;
     if (next >= peer->next)
         next = peer->next - 1;
     if (next <= peer->match)
@@ -404,9 +407,10 @@ void raft_receive_appended(struct raft *raft, const struct wire_message *message
         raft_refuse(raft, message, "claims entries that do not exist");
         return;
     }
+    bool is_newest = answer->round > peer->acked_round;
     raft_peer_note_round(raft, peer, answer->round);
     if (!answer->success) {
-        receive_failure(raft, peer, answer);
+        receive_failure(raft, peer, answer, is_newest);
         return;
     }
     raft_peer_set_match(raft, peer, answer->match_index);

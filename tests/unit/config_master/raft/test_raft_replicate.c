@@ -232,6 +232,21 @@ START_TEST(a_member_with_an_empty_log_lost_its_disk_and_gets_nothing)
 }
 END_TEST
 
+START_TEST(a_member_whose_log_went_back_gets_the_entries_again)
+{
+    single_lead(&s);
+    single_propose(&s, 1);
+    uint64_t last = raft_last_index(s.raft);
+    single_appended_from(&s, 2, last);
+    single_rejected_from(&s, 2, 0, 2); /* of the same round: it may be late */
+    ck_assert_uint_eq(raft_match_index(s.raft, 2), last);
+    single_advance(&s, s.options.heartbeat_us);
+    single_rejected_from(&s, 2, 0, 2);
+    ck_assert_uint_lt(raft_match_index(s.raft, 2), 2);
+    ck_assert_uint_eq(sent_to(2)->previous_index, 1);
+}
+END_TEST
+
 /* Figure 8: S1 leads in an old term, S5 overwrites, S1 comes back; no committed entry is lost. */
 START_TEST(figure_8_loses_no_committed_entry)
 {
@@ -286,6 +301,7 @@ int main(void)
     tcase_add_test(tcase, messages_stay_within_their_limits);
     tcase_add_test(tcase, an_acknowledgement_beyond_the_log_is_refused);
     tcase_add_test(tcase, commit_is_told_to_followers_at_once);
+    tcase_add_test(tcase, a_member_whose_log_went_back_gets_the_entries_again);
     tcase_add_test(tcase, a_member_with_an_empty_log_lost_its_disk_and_gets_nothing);
     tcase_add_test(tcase, figure_8_loses_no_committed_entry);
     suite_add_tcase(suite, tcase);
