@@ -70,6 +70,10 @@ void cn_recv_beat_reply(struct cn_core *core, const struct wire_beat_reply *repl
     if (reply->features > core->features)
         core->features = reply->features;
     cn_stored_map_summary(core, reply);
+    if (reply->history != WIRE_HISTORY_UNCHECKED)
+        core->is_diverged = reply->history == WIRE_HISTORY_DIVERGED;
+    if (core->is_diverged)
+        return;
     if (reply->challenge > core->challenge) {
         core->challenge = reply->challenge;
         core->is_beat_wanted = true; /* somebody waits for the answer */
@@ -159,6 +163,8 @@ static void send_heartbeat(struct cn_core *core)
         .features = FEATURES_KNOWN,
         .founding = core->founding_stored,
         .stored_map = cn_stored_map_reported(core),
+        .newest_map = core->stored_map,
+        .term_id = core->term_id,
     };
     cn_map_acknowledge(core, &beat);
     if (core->is_dead)

@@ -97,6 +97,10 @@ static void install_row(struct cn_core *core, const struct wire_row *row)
 
 void cn_recv_rows(struct cn_core *core, const struct wire_rows *rows)
 {
+    /* R153: only the masters can tell whether a map of another term is of the same history. */
+    bool is_other_term = core->term_id != 0 && rows->term_id != core->term_id;
+    if ((core->is_diverged || is_other_term) && !PLANTED(R153_ROW_RELAYED))
+        return;
     for (uint32_t i = 0; i < rows->rows_count; i++)
         if (!cn_is_of_former_masters(core, rows->rows[i].version))
             install_row(core, &rows->rows[i]);
@@ -113,7 +117,7 @@ void cn_recv_decided(struct cn_core *core, const struct wire_decided *decided)
 {
     const struct wire_row *wire = &decided->row;
     struct cn_chain *chain = cn_chain_get(core, wire->chain);
-    if (!row_is_sane(wire) || chain == NULL || wire->epoch <= chain->epoch ||
+    if (!row_is_sane(wire) || chain == NULL || wire->epoch <= chain->epoch || core->is_diverged ||
         cn_is_of_former_masters(core, wire->version))
         return;
     struct cn_row row;
@@ -308,7 +312,7 @@ void cn_recv_config(struct cn_core *core, const struct wire_message *message)
     bool is_delta = config->from_version != 0;
     if (!uuid_equal(&config->cluster, &core->options.cluster) || !are_counts_sane(config) ||
         config->version <= core->map_version || config->from_version > core->map_version ||
-        cn_is_of_former_masters(core, config->version)) {
+        core->is_diverged || cn_is_of_former_masters(core, config->version)) {
         core->dropped++;
         return;
     }

@@ -15,6 +15,7 @@ struct place {
     char address[BOUND_ADDRESS_BYTES + 1];
     uint32_t id; /* from its hello; 0 = not heard yet */
     bool is_former;
+    bool is_diverged; /* said once */
     bool is_option;   /* the operator named it */
     bool is_known;    /* only the node's directory named it: somebody else may be there now */
     bool is_present;  /* in the newest list of the masters */
@@ -210,6 +211,16 @@ static bool is_of_former_masters(struct masters *masters, uint32_t from,
     return true;
 }
 
+static void note_history(struct place *place, const struct wire_beat_reply *reply)
+{
+    char quoted[512];
+    bool is_diverged = reply->history == WIRE_HISTORY_DIVERGED;
+    if (is_diverged && !place->is_diverged)
+        log_warning("masters_not_obeyed", "address=%s text=%s", place->address,
+                    log_quote(reply->text, quoted, sizeof quoted));
+    place->is_diverged = is_diverged;
+}
+
 /* An address that only the node's directory remembers may have gone to another cluster. That says
  * nothing against the options. */
 static enum masters_news on_wrong_cluster(struct masters *masters, uint32_t from)
@@ -238,6 +249,8 @@ static enum masters_news on_message(struct masters *masters, uint32_t from,
     }
     if (is_of_former_masters(masters, from, message))
         return MASTERS_NOTHING;
+    if (message->type == WIRE_BEAT_REPLY)
+        note_history(&masters->places[from], &message->u.beat_reply);
     if (message->type == WIRE_BEAT_REPLY && message->u.beat_reply.features > masters->features)
         masters->features = message->u.beat_reply.features;
     if (message->type == WIRE_BEAT_REPLY && message->u.beat_reply.err == ERR_OK &&

@@ -137,6 +137,7 @@ static void accept(struct cm_core *core, struct cm_conn *conn, const struct wire
     reply->repair_rate = cm_state_setting(core->state, "repair-rate", 0);
     reply->coding_rate = cm_state_setting(core->state, "coding-rate", 0);
     reply->features = core->state->features;
+    reply->history = WIRE_HISTORY_SHARED;
     cm_summary_tell(core->state, message);
     if (beat->beat == 0)
         return; /* a pulse: nobody would be there to use the lease */

@@ -1,6 +1,7 @@
 #include "base/buf.h"
 #include "base/contract.h"
 #include "base/features.h"
+#include "base/planted.h"
 #include "config_master/core/admin/admin.h"
 #include "config_master/core/admin/apply.h"
 #include "config_master/core/admin/bucket/op_bucket_delete.h"
@@ -31,11 +32,13 @@
 #include "config_master/core/leader/split.h"
 #include "config_master/core/leader/stop.h"
 #include "config_master/core/leader/swap.h"
+#include "config_master/core/leader/timeline.h"
 #include "config_master/core/retired/orders.h"
 #include "config_master/core/snapshots/holds.h"
 #include "config_master/core/snapshots/scheduler.h"
 #include "config_master/core/snapshots/snapshots.h"
 #include "config_master/core/state/apply_context.h"
+#include "config_master/core/state/rollback.h"
 #include "config_master/core/status/certificates.h"
 #include "config_master/core/status/durability.h"
 #include "config_master/core/status/jobs.h"
@@ -415,6 +418,48 @@ static void on_chains(void *context)
     refuse_old_clients(core);
 }
 
+/* R153: masters that were rolled back elect one of them, but it acts like a follower. */
+static bool may_lead(const struct cm_core *core)
+{
+    return core->timeline.is_elected &&
+           (cm_rollback_witness(core->state) == 0 || PLANTED(R153_OTHERS_ORDERED));
+}
+
+/* Forgets what the leader knew, and begins anew if this master leads from now on. */
+static void take_role(struct cm_core *core, uint64_t since_us)
+{
+    bool was_leader = core->is_leader;
+    bool is_leader = core->is_leader = may_lead(core);
+    if (!was_leader && !is_leader)
+        return;
+    core->since_us = is_leader ? since_us : 0;
+    core->challenges++; /* for what is found undecided */
+    if (was_leader)
+        cm_admin_reset(core);
+    cm_detector_reset(core);
+    reset_chains(core);
+    cm_op_bucket_delete_reset(core);
+    cm_snapshots_reset(core);
+    cm_coding_reset(core);
+    cm_features_reset(core);
+    cm_time_reset(core);
+    cm_durability_reset(core);
+    cm_stop_reset(core);
+    cm_quotas_reset(core);
+    cm_map_free(&core->stale_copies);
+    core->joining = (struct cm_joining){0};
+    core->admin->heads_due = false;
+    core->short_due = core->room_due = false;
+    size_t cursor = 0;
+    struct cm_conn *conn;
+    while ((conn = map_next(&core->conns, &cursor, NULL)) != NULL) {
+        conn->is_node = false; /* until it sends a heartbeat to this leader */
+        if (conn->stream.request == 0)
+            conn->stream.is_open = false;
+    }
+    cm_replan_all(core);
+}
+
 static void on_apply(struct cm_core *core, const struct cm_event *event)
 {
     const struct cm_observer observer = {.on_row = on_row,
@@ -438,6 +483,11 @@ static void on_apply(struct cm_core *core, const struct cm_event *event)
         return;
     }
     cm_time_applied(core);
+    if (core->is_leader && !may_lead(core))
+        TRACE(&core->options.trace, "masters-rolled-back node=%u",
+              cm_rollback_witness(core->state));
+    if (core->is_leader != may_lead(core))
+        take_role(core, core->now_us);
     if (core->state->version != before)
         cm_publish_changed(core);
 }
@@ -473,43 +523,16 @@ static void on_restore(struct cm_core *core, const struct cm_event *event)
 
 static void on_role(struct cm_core *core, const struct cm_event *event)
 {
-    bool is_same = core->is_leader == event->is_leader && core->term == event->term;
+    bool is_same = core->timeline.is_elected == event->is_leader && core->term == event->term;
     core->leader = event->leader;
-    if (is_same && !(event->is_leader && core->since_us != event->since_us))
+    if (is_same && !(core->is_leader && core->since_us != event->since_us))
         return;
     TRACE(&core->options.trace, "role leader=%d known=%u term=%llu", event->is_leader ? 1 : 0,
           event->leader, (unsigned long long)event->term);
-    bool was_leader = core->is_leader;
     core->term = event->term;
-    core->is_leader = event->is_leader;
-    if (!was_leader && !core->is_leader)
-        return;
-    core->since_us = event->is_leader ? event->since_us : 0;
-    core->challenges = 1; /* the first, for what is found undecided */
-    if (was_leader)
-        cm_admin_reset(core);
-    cm_detector_reset(core);
-    reset_chains(core);
-    cm_op_bucket_delete_reset(core);
-    cm_snapshots_reset(core);
-    cm_coding_reset(core);
-    cm_features_reset(core);
-    cm_time_reset(core);
-    cm_durability_reset(core);
-    cm_stop_reset(core);
-    cm_quotas_reset(core);
-    cm_map_free(&core->stale_copies);
-    core->joining = (struct cm_joining){0};
-    core->admin->heads_due = false;
-    core->short_due = core->room_due = false;
-    size_t cursor = 0;
-    struct cm_conn *conn;
-    while ((conn = map_next(&core->conns, &cursor, NULL)) != NULL) {
-        conn->is_node = false; /* until it sends a heartbeat to this leader */
-        if (conn->stream.request == 0)
-            conn->stream.is_open = false;
-    }
-    cm_replan_all(core);
+    core->challenges = 0;
+    core->timeline = (struct cm_timeline){.is_elected = event->is_leader};
+    take_role(core, event->since_us);
 }
 
 static void on_masters(struct cm_core *core, const struct cm_event *event)
@@ -572,6 +595,7 @@ static void on_proposed(struct cm_core *core, const struct cm_event *event)
     cm_coding_proposed(core, event->id);
     if (cm_admin_proposed(core, event->id, event->err))
         return;
+    cm_timeline_proposed(core, event->id);
     cm_marks_proposed(core, event->id);
     cm_orders_proposed(core, event->id);
     cm_features_proposed(core, event->id);

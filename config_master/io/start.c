@@ -101,7 +101,8 @@ static void cluster_trace(void *context, const char *line)
                      strncmp(line, "chain-decided", 13) == 0 || strncmp(line, "role ", 5) == 0;
     bool is_alarm =
         strncmp(line, "chain-halted", 12) == 0 || strncmp(line, "histories-differ", 16) == 0 ||
-        strncmp(line, "disk-rolled-back", 16) == 0 || strncmp(line, "member-damaged", 14) == 0;
+        strncmp(line, "disk-rolled-back", 16) == 0 || strncmp(line, "member-damaged", 14) == 0 ||
+        strncmp(line, "masters-rolled-back", 19) == 0;
     enum log_level level = is_detail ? LOG_LEVEL_DEBUG : LOG_LEVEL_INFO;
     if (is_alarm)
         level = LOG_LEVEL_WARNING;

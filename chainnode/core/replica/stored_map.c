@@ -23,6 +23,7 @@ enum {
     VERSION_BYTES = 17,
     VERSION_SPLITS_BYTES = 25, /* since chains were split, or are to be (R50) */
     NUMBER_BYTES = 9,
+    TERM_BYTES = 17,
     SUMMARY_HEAD = 21,
     TRUST_HEAD = 10,
     SERIAL_BYTES = 16,
@@ -223,6 +224,16 @@ static void put_watermark(struct cn_core *core, uint64_t version)
     put(core, key_of('w'), value, sizeof value);
 }
 
+static void put_term(struct cn_core *core, const struct wire_config *config)
+{
+    if (config->term_id == 0)
+        return;
+    uint8_t value[TERM_BYTES] = {FORMAT};
+    bytes_put_u64(value + 1, config->version);
+    bytes_put_u64(value + 9, config->term_id);
+    put(core, key_of('i'), value, sizeof value);
+}
+
 void cn_stored_map_end(struct cn_core *core, const struct wire_config *config)
 {
     put_trust(core, core->pages_count > 0 ? &core->pages[0].u.config : config);
@@ -235,7 +246,9 @@ void cn_stored_map_end(struct cn_core *core, const struct wire_config *config)
     bool has_splits = (config->chains_founded | config->chains_wanted) != 0;
     put(core, key_of('v'), value, has_splits ? VERSION_SPLITS_BYTES : VERSION_BYTES);
     put_watermark(core, config->version);
+    put_term(core, config);
     core->stored_map = config->version;
+    core->term_id = config->term_id;
 }
 
 void cn_stored_map_summary(struct cn_core *core, const struct wire_beat_reply *reply)
@@ -273,6 +286,7 @@ void cn_obey_new_masters(struct cn_core *core, uint64_t founding)
     bytes_put_u64(value + 1, founding);
     put(core, key_of('f'), value, sizeof value);
     core->founding = founding;
+    core->is_diverged = false;
     core->is_map_wanted = true;
     core->lease_until_us = 0;
     core->lease_waiting_until_us = 0;
@@ -313,6 +327,16 @@ static struct buf *read_summary(const struct kv *kv)
     return read_optional(kv, 's', SUMMARY_HEAD, SUMMARY_HEAD + WIRE_SUMMARY_BYTES);
 }
 
+/* 0 unless the record belongs to the map of that version. */
+static uint64_t read_term_id(const struct kv *kv, uint64_t version)
+{
+    struct buf *row = read_optional(kv, 'i', TERM_BYTES, TERM_BYTES);
+    bool is_current = row != NULL && bytes_get_u64(row->data + 1) == version;
+    uint64_t id = is_current ? bytes_get_u64(row->data + 9) : 0;
+    buf_unref(row);
+    return id;
+}
+
 enum err cn_stored_map_load(struct cn_core *core)
 {
     struct buf *row = read_summary(&core->kv);
@@ -330,6 +354,7 @@ enum err cn_stored_map_load(struct cn_core *core)
     if (err == ERR_OK && row != NULL)
         core->stored_map = core->synced_map = bytes_get_u64(row->data + 1);
     buf_unref(row);
+    core->term_id = read_term_id(&core->kv, core->stored_map);
     row = read_optional(&core->kv, 'w', NUMBER_BYTES, NUMBER_BYTES);
     uint64_t watermark = row != NULL ? bytes_get_u64(row->data + 1) : 0;
     core->fragments.map_at_start = watermark > core->stored_map ? watermark : core->stored_map;
@@ -523,7 +548,7 @@ static bool add(struct page *page, struct slice key, struct slice value)
 {
     const struct wire_config *config = &page->message.u.config;
     if (key.length == KEY_PREFIX || key.data[2] == CN_STORED_SNAPSHOT_GAP)
-        return true; /* m/f, m/q, m/s, m/t, m/v, m/w */
+        return true; /* m/f, m/i, m/q, m/s, m/t, m/v, m/w */
     if (config->rows_count == PAGE_ROWS || config->nodes_count == PAGE_NODES ||
         config->buckets_count == PAGE_BUCKETS || config->snapshots_count == PAGE_SNAPSHOTS ||
         config->groups_count == PAGE_GROUPS)
@@ -567,6 +592,7 @@ static enum err tell_map(const struct kv *store, const struct uuid *cluster, boo
     config->snapshot_gaps = page->snapshot_gaps;
     if (version != NULL) {
         config->version = bytes_get_u64(version->data + 1);
+        config->term_id = read_term_id(kv, config->version);
         config->chain_count = bytes_get_u32(version->data + 9);
         config->replicas = bytes_get_u32(version->data + 13);
         if (version->length == VERSION_SPLITS_BYTES) {

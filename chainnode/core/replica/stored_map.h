@@ -7,6 +7,7 @@
  *     m/w               the highest version that an older map has replaced (R104)
  *     m/f               the highest founding number of masters that it was told
  *     m/g + id u64      a coding group (group_map.h)
+ *     m/i               version of a map, and the id of its leader term (R152)
  *     m/n + node u32    incarnation, disk, address, zone, weight
  *     m/p + id u64      a snapshot (snapshot_catalog.h)
  *     m/q + before u64  a range of snapshot ids that the masters cannot know (R91)

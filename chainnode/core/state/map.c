@@ -18,6 +18,7 @@ void cn_push_row(struct cn_core *core, struct cn_chain *chain, uint32_t node)
     struct wire_rows *rows = &cn_send_node(core, node, WIRE_ROWS)->u.rows;
     rows->rows = row;
     rows->rows_count = 1;
+    rows->term_id = core->term_id;
 }
 
 void cn_ask_row(struct cn_core *core, struct cn_chain *chain, uint32_t node)

@@ -37,6 +37,8 @@
 #include "config_master/core/admin/request.h"
 #include "config_master/core/leader/context.h"
 #include "config_master/core/leader/effects.h"
+#include "config_master/core/leader/timeline.h"
+#include "config_master/core/state/rollback.h"
 
 struct cm_admin *cm_admin_new(void)
 {
@@ -247,8 +249,15 @@ void cm_admin_start(struct cm_core *core, uint64_t conn, const struct wire_messa
                "this master does not know that operation; it may run older software");
         return;
     }
-    if (!core->is_leader) {
+    if (!core->timeline.is_elected) {
         cm_refuse_not_leader(core, conn, admin->request);
+        return;
+    }
+    /* R153: also what only reads, for it would show revoked keys, or replace a good backup. */
+    if (cm_timeline_is_stopped(core) &&
+        (admin->op != WIRE_ADMIN_SETTING_SET ||
+         !slice_equal(admin->name, slice_of_text(CM_ROLLBACK_SETTING)))) {
+        refuse(core, conn, admin->request, ERR_NOT_READY, CM_ROLLBACK_REFUSAL);
         return;
     }
     if (admin->name.length > BOUND_NAME_BYTES || admin->text.length > BOUND_ADDRESS_BYTES) {

@@ -9,6 +9,7 @@
 #include "config_master/core/admin/tls_only.h"
 #include "config_master/core/leader/context.h"
 #include "config_master/core/state/apply_context.h"
+#include "config_master/core/state/rollback.h"
 #include "config_master/core/state/trust.h"
 #include "config_master/core/state/write_floor.h"
 
@@ -41,7 +42,11 @@ static const struct {
      "bytes per second that each node erasure codes; or 0 for the default"},
     {CM_TLS_ONLY_SETTING, 0, 1, "whether every server refuses plaintext connections"},
     {HOST_NUMBER, 1, 9999, "the highest number that a host has claimed"},
+    {CM_ROLLBACK_SETTING, 0, 0,
+     "only the masters set it, when they find that they were rolled back"},
 };
+
+_Static_assert(ARRAY_COUNT(settings) < CM_SETTINGS, "the state has room for these and for `stop`");
 
 /* Masters below that level refuse it when they apply it, and would differ. */
 static uint32_t level_of(struct slice name)
@@ -150,6 +155,7 @@ void cm_apply_setting_set(struct cm_apply *apply, const struct cm_item *item,
 {
     struct slice name = item->u.setting_set.name;
     bool is_stop = slice_equal(name, slice_of_text(CM_STOP_SETTING));
+    bool is_rollback = slice_equal(name, slice_of_text(CM_ROLLBACK_SETTING));
     if (slice_equal(name, slice_of_text(HOST_NUMBER)) &&
         item->u.setting_set.value <= cm_state_setting(apply->state, HOST_NUMBER, 0)) {
         cm_answer_refuse(answer, ERR_CONDITION, "that host number is taken");
@@ -157,7 +163,7 @@ void cm_apply_setting_set(struct cm_apply *apply, const struct cm_item *item,
     }
     if (is_stop) {
         cm_apply_stop(apply->state, item->u.setting_set.value, answer);
-    } else if (!setting_is_valid(name, item->u.setting_set.value) ||
+    } else if (!(is_rollback || setting_is_valid(name, item->u.setting_set.value)) ||
                !cm_state_set_setting(apply->state, name, item->u.setting_set.value)) {
         cm_answer_refuse(answer, ERR_INVALID, "no such setting or value");
         return;

@@ -13,6 +13,7 @@
 #include "config_master/core/leader/rescue.h"
 #include "config_master/core/leader/split.h"
 #include "config_master/core/leader/stop.h"
+#include "config_master/core/leader/timeline.h"
 #include "config_master/core/retired/donors.h"
 #include "config_master/core/snapshots/losses.h"
 #include "config_master/core/state/restore_pause.h"
@@ -68,6 +69,7 @@ void cm_op_status(struct cm_core *core, uint64_t conn, const struct wire_admin *
     }
     struct text alarms;
     text_init(&alarms);
+    cm_timeline_print(core, &alarms);
     if (core->is_leader)
         cm_pause_print(core->state, &alarms);
     cm_rescue_print(core, &alarms);

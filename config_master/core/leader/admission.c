@@ -7,6 +7,8 @@
 #include "config_master/core/leader/effects.h"
 #include "config_master/core/leader/live.h"
 #include "config_master/core/leader/node_start.h"
+#include "config_master/core/leader/publish.h"
+#include "config_master/core/leader/timeline.h"
 
 enum admission {
     ADMISSION_ACCEPT,   /* the registered process */
@@ -204,10 +206,34 @@ static void propose_registration(struct cm_core *core, const struct wire_heartbe
     live->registering_incarnation = beat->incarnation;
 }
 
+/* R153: no map, lease or order. */
+static void hold_for_history(struct cm_core *core, const struct cm_conn *conn,
+                             const struct wire_heartbeat *beat, enum cm_map_origin origin)
+{
+    static const char foreign[] = "its cluster map is of a later generation than the masters; if "
+                                  "they are the right ones, move its directory aside and start it "
+                                  "again";
+    struct wire_message *message = cm_emit_beat_reply(core, conn, beat, ERR_NOT_READY);
+    struct wire_beat_reply *reply = &message->u.beat_reply;
+    if (origin == CM_MAP_FOREIGN) {
+        cm_start_refused(core, beat->node, foreign);
+        reply->history = WIRE_HISTORY_DIVERGED;
+        reply->text = slice_of_text(foreign);
+    } else if (cm_timeline_is_stopped(core)) {
+        reply->history = WIRE_HISTORY_DIVERGED;
+        reply->text = slice_of_text(CM_ROLLBACK_REFUSAL);
+    }
+    /* The summary tells a restore that this node's map may be one of the rolled-back masters. */
+    if (origin == CM_MAP_PASSES) {
+        reply->features = core->state->features;
+        cm_summary_tell(core->state, message);
+    }
+}
+
 bool cm_admit(struct cm_core *core, const struct cm_conn *conn, const struct wire_heartbeat *beat,
               enum cm_donor donor)
 {
-    if (!core->is_leader) {
+    if (!core->timeline.is_elected) {
         cm_refuse_not_leader(core, conn->conn, 0);
         return false;
     }
@@ -217,6 +243,11 @@ bool cm_admit(struct cm_core *core, const struct cm_conn *conn, const struct wir
         message->u.refused.err = ERR_PROTOCOL;
         message->u.refused.text = slice_of_text(why);
         cm_emit(core, CM_EFFECT_CLOSE)->conn = conn->conn;
+        return false;
+    }
+    enum cm_map_origin origin = cm_timeline_check(core, beat);
+    if (origin != CM_MAP_PASSES || cm_timeline_is_stopped(core)) {
+        hold_for_history(core, conn, beat, origin);
         return false;
     }
     enum err err = ERR_OK;

@@ -1,6 +1,7 @@
 #include "config_master/core/leader/effects.h"
 
 #include "base/buf.h"
+#include "base/features.h"
 #include "base/text.h"
 #include "config_master/core/leader/context.h"
 
@@ -87,8 +88,26 @@ void cm_refuse_not_leader(struct cm_core *core, uint64_t conn, uint64_t request)
                                 core->options.id, refused->leader);
 }
 
+/* R152: each command names its term until one that does is applied.
+ *
+ * A master whose memory was rolled back with its virtual machine goes on in the same term, with the
+ * same random numbers. It has lost all connections, so it takes a new id when it hears no node. */
+static void name_term(struct cm_core *core, struct cm_writer *writer)
+{
+    struct cm_timeline *timeline = &core->timeline;
+    if (timeline->heard_us != 0 && core->now_us > timeline->heard_us + core->options.silence_us / 2)
+        timeline->term_id = timeline->heard_us = 0;
+    if (timeline->term_id == 0)
+        timeline->term_id = (prng_next(&core->prng) + (core->now_us << 1)) | 1;
+    if (cm_terms_id_at(&core->state->terms, UINT64_MAX) != timeline->term_id)
+        cm_command_append(writer,
+                          &(struct cm_item){.kind = CM_ITEM_TERM, .u.term_id = timeline->term_id});
+}
+
 uint64_t cm_propose(struct cm_core *core, struct cm_writer *writer)
 {
+    if (core->state->features >= FEATURES_TERM_IDS)
+        name_term(core, writer);
     struct cm_effect *effect = cm_emit(core, CM_EFFECT_PROPOSE);
     effect->id = core->next_id++;
     effect->data = cm_writer_take(writer);

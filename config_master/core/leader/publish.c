@@ -27,6 +27,7 @@ static void fill_common(struct cm_core *core, struct wire_message *message, uint
     config->request = request;
     config->from_version = from_version;
     config->version = version;
+    config->term_id = cm_terms_id_at(&state->terms, version);
     config->cluster = state->cluster;
     config->chain_count = state->chain_count;
     config->chains_founded = state->chains_founded;

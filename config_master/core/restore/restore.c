@@ -3,12 +3,14 @@
 #include "base/contract.h"
 #include "base/features.h"
 #include "base/map.h"
+#include "base/planted.h"
 #include "base/prng.h"
 #include "base/text.h"
 #include "config_master/core/restore/restore_evidence.h"
 #include "config_master/core/restore/restore_groups.h"
 #include "config_master/core/restore/restore_snapshots.h"
 #include "config_master/core/state/restore_pause.h"
+#include "config_master/core/state/rollback.h"
 #include "placement/placement.h"
 #include "wire/generation.h"
 
@@ -39,6 +41,7 @@ struct witness {
     bool has_no_map;
     bool is_told;           /* its map, ... */
     uint64_t told_founding; /* ... when it remembered this */
+    uint32_t overruled_by;  /* not 0: that node's map counts instead */
     uint64_t asked_us;
     struct told telling;
     uint64_t incarnation;
@@ -98,8 +101,6 @@ enum err cm_restore_new(const struct uuid *cluster, struct slice state, const ui
     restore->without_count = without_count;
     restore->rows = mem_calloc(BOUND_CHAINS, sizeof *restore->rows);
     restore->splits = mem_calloc(BOUND_CHAINS, 1);
-    for (uint32_t i = 0; i < known->chain_count; i++)
-        restore->rows[i] = known->chains[i].active;
     restore->is_wanted_stale = true;
     map_init(&restore->witnesses);
     map_init(&restore->is_wanted);
@@ -217,6 +218,40 @@ static void take_rows(struct cm_restore *restore, const struct wire_config *conf
     }
 }
 
+static bool is_given_up(const struct cm_restore *restore, uint32_t node)
+{
+    for (uint32_t i = 0; i < restore->without_count; i++)
+        if (restore->without[i] == node)
+            return true;
+    return false;
+}
+
+/* R153: rolled-back masters may have given this node a higher version than the cluster ever had.
+ * Returns the node that has shown them up, whose map counts instead; 0 if there is none. */
+static uint32_t overruled_by(const struct cm_restore *restore, uint32_t node,
+                             const struct wire_config *map)
+{
+    struct cm_summary summary;
+    if (!cm_summary_read(map->summary, &summary) || PLANTED(R153_HIGHEST_RESTORED))
+        return 0;
+    uint32_t other = cm_summary_witness(&summary, map->version);
+    return other == node || is_given_up(restore, other) ? 0 : other;
+}
+
+static void take_map(struct cm_restore *restore, const struct witness *witness, struct told *told)
+{
+    for (uint32_t i = 0; i < told->count; i++)
+        take_rows(restore, &told->pages[i].u.config);
+    if (restore->claim != 0 && witness->founding >= restore->claim)
+        cm_evidence_add(&restore->evidence, witness->node, witness->features, told->pages,
+                        told->count);
+    if (told->version > restore->newest.version) {
+        told_release(&restore->newest);
+        restore->newest = *told;
+        *told = (struct told){0};
+    }
+}
+
 void cm_restore_page(struct cm_restore *restore, uint32_t node, const struct wire_message *page)
 {
     const struct wire_config *config = &page->u.config;
@@ -237,39 +272,50 @@ void cm_restore_page(struct cm_restore *restore, uint32_t node, const struct wir
     wire_message_copy(page, &told->pages[told->count++]);
     if (config->more)
         return;
-    for (uint32_t i = 0; i < told->count; i++)
-        take_rows(restore, &told->pages[i].u.config);
-    if (restore->claim != 0 && witness->founding >= restore->claim)
-        cm_evidence_add(&restore->evidence, node, witness->features, told->pages, told->count);
     if (told->pages[0].u.config.features > FEATURES_KNOWN)
         restore->newer_node = node;
     witness->is_told = true;
     witness->told_founding = witness->founding;
-    if (told->version > restore->newest.version) {
-        told_release(&restore->newest);
-        restore->newest = *told;
-        *told = (struct told){0};
-    }
+    witness->overruled_by = overruled_by(restore, node, &told->pages[0].u.config);
+    if (witness->overruled_by == 0)
+        take_map(restore, witness, told);
     told_release(told);
     restore->is_wanted_stale = true;
 }
 
 /* ---- who has to be here ---- */
 
+/* R153: the backup is of rolled-back masters, which have gone past the nodes' version. */
+static bool is_backup_forked(const struct cm_restore *restore)
+{
+    const struct told *map = &restore->newest;
+    return map->count > 0 && !PLANTED(R153_HIGHEST_RESTORED) &&
+           cm_map_origin(restore->state, map->version, map->pages[0].u.config.term_id) ==
+               CM_MAP_FORKED;
+}
+
 /* The backup is the newer one only if it was made in the last moment of the old masters. */
 static bool is_map_newer(const struct cm_restore *restore)
 {
-    return restore->newest.version >= restore->state->version;
+    return restore->newest.version >= restore->state->version || is_backup_forked(restore);
+}
+
+/* The backup's epochs compete with the nodes' only if it is the newer one. */
+static const struct plan_row *newest_row(const struct cm_restore *restore, uint32_t chain,
+                                         bool is_newer)
+{
+    const struct plan_row *told = &restore->rows[chain];
+    if (chain >= restore->state->chain_count)
+        return told;
+    const struct plan_row *saved = &restore->state->chains[chain].active;
+    return told->epoch == 0 || (!is_newer && saved->epoch >= told->epoch) ? saved : told;
 }
 
 static void want(struct cm_restore *restore, uint32_t node)
 {
     if (node == 0 || restore->wanted_count == 2 * BOUND_NODES ||
-        map_get(&restore->is_wanted, node) != NULL)
+        map_get(&restore->is_wanted, node) != NULL || is_given_up(restore, node))
         return;
-    for (uint32_t i = 0; i < restore->without_count; i++)
-        if (restore->without[i] == node)
-            return;
     restore->wanted[restore->wanted_count++] = node;
     (void)map_put(&restore->is_wanted, node, restore);
 }
@@ -283,19 +329,24 @@ static void update_wanted(struct cm_restore *restore)
     restore->is_wanted_stale = false;
     map_release(&restore->is_wanted);
     restore->wanted_count = 0;
-    for (uint32_t i = 0; is_map_newer(restore) && i < restore->newest.count; i++) {
+    bool is_newer = is_map_newer(restore);
+    for (uint32_t i = 0; is_newer && i < restore->newest.count; i++) {
         const struct wire_config *config = &restore->newest.pages[i].u.config;
         for (uint32_t k = 0; k < config->nodes_count; k++)
             want(restore, config->nodes[k].node);
     }
-    for (uint32_t i = 0; !is_map_newer(restore) && i < restore->state->node_count; i++)
+    for (uint32_t i = 0; !is_newer && i < restore->state->node_count; i++)
         want(restore, restore->state->nodes[i]->id);
     for (uint32_t i = 0; i < BOUND_CHAINS; i++) {
-        const struct plan_row *row = &restore->rows[i];
+        const struct plan_row *row = newest_row(restore, i, is_newer);
         for (uint32_t k = 0; k < row->members_count; k++)
             want(restore, row->members[k].node);
         want(restore, row->joiner.node);
     }
+    size_t cursor = 0;
+    const struct witness *witness;
+    while ((witness = map_next(&restore->witnesses, &cursor, NULL)) != NULL)
+        want(restore, witness->overruled_by);
 }
 
 /* NULL: it is here and has told all. */
@@ -528,9 +579,12 @@ static void restore_buckets(struct cm_restore *restore, uint64_t index)
             if (config->buckets[k].bucket != 0)
                 (void)map_put(&told, config->buckets[k].bucket, (void *)&config->buckets[k]);
     }
-    for (uint32_t i = state->bucket_count; i > 0; i--)
-        if (map_get(&told, state->buckets[i - 1]->id) == NULL)
+    for (uint32_t i = state->bucket_count; i > 0; i--) {
+        /* Rolled-back masters may have given the id to another bucket. */
+        const struct wire_bucket_info *same = map_get(&told, state->buckets[i - 1]->id);
+        if (same == NULL || !slice_equal(same->name, slice_of_text(state->buckets[i - 1]->name)))
             cm_state_remove_bucket(state, state->buckets[i - 1], index);
+    }
     for (uint32_t i = 0; i < state->bucket_count; i++)
         restore_bucket(state->buckets[i], map_remove(&told, state->buckets[i]->id));
     size_t cursor = 0;
@@ -615,6 +669,8 @@ static void restore_chains(struct cm_restore *restore, uint64_t index, bool is_n
 {
     struct cm_state *state = restore->state;
     const struct wire_config *config = &restore->newest.pages[0].u.config;
+    for (uint32_t i = 0; i < state->chain_count; i++)
+        restore->rows[i] = *newest_row(restore, i, is_newer);
     uint32_t founded = config->chains_founded == 0 ? config->chain_count : config->chains_founded;
     if (is_newer && state->chain_count == 0 && founded <= BOUND_CHAINS) {
         mem_free(state->chains);
@@ -651,6 +707,7 @@ struct buf *cm_restore_state(struct cm_restore *restore, uint64_t made_ms, uint6
     struct cm_state *state = restore->state;
     uint64_t index = restore->claim;
     bool is_newer = is_map_newer(restore);
+    bool is_forked = is_backup_forked(restore);
     uint64_t known_version = is_newer ? restore->newest.version : state->version;
     if (is_newer) {
         restore_nodes(restore, index);
@@ -667,7 +724,7 @@ struct buf *cm_restore_state(struct cm_restore *restore, uint64_t made_ms, uint6
     cm_evidence_apply(&restore->evidence, &restore->newest.pages[0].u.config, made_ms, state);
     cm_restore_group_epochs(state, index);
     cm_restore_snapshot_gap(state, known_version, index);
-    if (cm_evidence_doubts_keys(&restore->evidence, state))
+    if (is_forked || cm_evidence_doubts_keys(&restore->evidence, state))
         cm_pause_keys(state, &restore->prng, index);
     cm_pause_configs(state, index);
     restart_counters(state, index);

@@ -6,6 +6,7 @@
 /* What a node tells of the map on its disk. */
 struct told {
     uint64_t version;
+    uint64_t term_id;
     uint32_t chains;
     uint32_t buckets;
     uint32_t nodes;
@@ -27,6 +28,7 @@ static void take(void *context, const struct wire_message *page)
     struct told *told = context;
     const struct wire_config *config = &page->u.config;
     told->version = config->version;
+    told->term_id = config->term_id;
     told->chains += config->rows_count;
     told->buckets += config->buckets_count;
     told->nodes += config->nodes_count;
@@ -249,7 +251,79 @@ START_TEST(a_group_that_restored_masters_cannot_know_is_not_retired)
 }
 END_TEST
 
-SUITE_MAIN("chain_masters", coding_groups_and_policies_are_stored_with_the_map,
+static void push_map(struct world *world, uint64_t version, uint64_t term_id)
+{
+    struct wire_message map = {.type = WIRE_CONFIG};
+    map.u.config = (struct wire_config){
+        .version = version, .term_id = term_id, .chain_count = 1, .cluster = {.bytes = {1, 2, 3}}};
+    from_master(world, &map);
+}
+
+/* True if node 1 takes a configuration of that epoch from a peer with that term id. */
+static bool takes_row(struct world *world, uint64_t epoch, uint64_t term_id)
+{
+    const struct wire_member member = {.node = 2, .incarnation = 1};
+    const struct wire_row row = {
+        .epoch = epoch, .version = 1, .members = &member, .members_count = 1};
+    struct wire_message rows = {.type = WIRE_ROWS};
+    rows.u.rows = (struct wire_rows){.rows = &row, .rows_count = 1, .term_id = term_id};
+    world_event(world, 1,
+                &(struct cn_event){
+                    .kind = CN_EVENT_RECEIVE_NODE, .node = 2, .incarnation = 1, .message = &rows});
+    world_advance(world, 2000000);
+    return map_of(world, 1).epochs[0] == epoch;
+}
+
+/* R152, R153 */
+START_TEST(the_term_id_outlasts_the_process_and_peers_of_other_terms_are_not_heard)
+{
+    struct world *world = world_new(2, 1);
+    push_map(world, 300, 77);
+    world_advance(world, 2000000);
+    world_crash(world, 1, SIZE_MAX);
+    world_restart(world, 1);
+    ck_assert_uint_eq(map_of(world, 1).term_id, 77);
+    ck_assert(!takes_row(world, 5, 78) && !takes_row(world, 5, 0));
+    ck_assert(takes_row(world, 5, 77));
+    push_map(world, 301, 0);
+    ck_assert(takes_row(world, 6, 78));
+    ck_assert_uint_eq(map_of(world, 1).term_id, 0);
+    world_free(world);
+}
+END_TEST
+
+static void tell_history(struct world *world, enum wire_history history)
+{
+    struct wire_message reply = {.type = WIRE_BEAT_REPLY};
+    reply.u.beat_reply = (struct wire_beat_reply){.incarnation = world->nodes[1].incarnation,
+                                                  .history = (uint8_t)history};
+    from_master(world, &reply);
+}
+
+/* R153: not even a master of an older release, which checks nothing. */
+START_TEST(a_node_that_was_told_of_a_rollback_obeys_nobody)
+{
+    struct world *world = world_new(2, 1);
+    push_map(world, 300, 0);
+    tell_history(world, WIRE_HISTORY_DIVERGED);
+    uint64_t lease_us = world->nodes[1].core->lease_until_us;
+    tell_history(world, WIRE_HISTORY_UNCHECKED);
+    push_map(world, 301, 0);
+    ck_assert(!takes_row(world, 5, 0));
+    ck_assert_uint_eq(map_of(world, 1).version, 300);
+    ck_assert_uint_eq(world->nodes[1].core->lease_until_us, lease_us);
+    tell_history(world, WIRE_HISTORY_SHARED);
+    push_map(world, 301, 0);
+    ck_assert(takes_row(world, 5, 0));
+    ck_assert_uint_eq(map_of(world, 1).version, 301);
+    ck_assert_uint_gt(world->nodes[1].core->lease_until_us, lease_us);
+    world_free(world);
+}
+END_TEST
+
+SUITE_MAIN("chain_masters", the_term_id_outlasts_the_process_and_peers_of_other_terms_are_not_heard,
+           a_node_that_was_told_of_a_rollback_obeys_nobody,
+           coding_groups_and_policies_are_stored_with_the_map,
            a_group_that_restored_masters_cannot_know_is_not_retired,
            the_summary_is_stored_at_once_and_the_level_never_sinks,
            revoked_certificates_outlast_later_maps, the_newest_map_is_on_every_disk,

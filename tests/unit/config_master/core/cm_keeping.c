@@ -437,6 +437,8 @@ END_TEST
 
 START_TEST(a_snapshot_has_all_of_it_and_the_former_form_without)
 {
+    teardown();
+    begin(FEATURES_TERM_IDS - 1); /* from that level on, every snapshot has a newer form */
     const struct cm_state *state = cm_core_state(world.core);
     struct buf *bytes = cm_state_snapshot(state);
     ck_assert_uint_eq(bytes->data[0], 10);

@@ -93,6 +93,8 @@ END_TEST
 
 START_TEST(a_snapshot_has_it)
 {
+    teardown();
+    begin(FEATURES_TERM_IDS - 1); /* from that level on, every snapshot has a newer form */
     const struct cm_state *state = cm_core_state(world.core);
     struct buf *before = cm_state_snapshot(state);
     ck_assert_int_eq(set(WIRE_VERSIONING_ON, "photos", 0), ERR_OK);

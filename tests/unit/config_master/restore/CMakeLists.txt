@@ -1,6 +1,7 @@
 add_library(catena_test_old_cluster STATIC old_cluster.c)
 target_link_libraries(catena_test_old_cluster PUBLIC catena_test_master)
 catena_unit_test(cm_restore_errors LIBS catena_test_old_cluster)
+catena_unit_test(cm_timeline LIBS catena_test_master)
 set(area_label threaded)
 catena_unit_test(cm_restore_io LIBS catena_master_io catena_test_old_cluster catena_test_files)
 target_link_options(cm_restore_io PRIVATE -Wl,--wrap=clock_boot_us,--wrap=transport_listen)
