@@ -10,6 +10,7 @@
 #include "base/hash.h"
 #include "chainnode/core/cn_core.h"
 #include "config_master/core/state/cm_state.h"
+#include "config_master/core/state/rollback.h"
 #include "config_master/server/server.h"
 #include "tests/sim/event/events.h"
 #include "tests/sim/sim.h"
@@ -152,6 +153,8 @@ void agreement_master(struct sim_process *process)
     note_time(world, state->time_ms, &world->committed_ms);
     note_time(world, cm_core_running_ms(server_core(server)), &world->running_ms);
     note_identifiers(world, state);
+    if (cm_rollback_witness(state) != 0 && !rollback_has_all_masters())
+        world_fail(world, "%s declares the masters rolled back, and they are not", process->name);
     if (state->chain_count > world->chain_count)
         world->chain_count = state->chain_count;
     if (world->has_lost_updates)

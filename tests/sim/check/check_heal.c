@@ -17,7 +17,7 @@ static const struct server *find_leader(struct world *world)
 {
     const struct server *leader = NULL;
     uint64_t term = 0;
-    for (uint32_t id = 1; id <= world->options.masters; id++) {
+    for (uint32_t id = 1; id <= world->options.masters && !rollback_has_all_masters(); id++) {
         struct sim_process *process = process_find(world, SIM_MASTER, id);
         if (sim_master_server(process) == NULL)
             continue;

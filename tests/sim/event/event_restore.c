@@ -41,18 +41,27 @@ static void enter(struct world *world, enum stage stage)
     restore.since_us = world->now_us;
 }
 
+void restore_replace_backup(struct world *world, const struct cm_state *state)
+{
+    world_trace(world, "event: backup at index %llu", (unsigned long long)state->applied);
+    buf_unref(restore.order.backup);
+    restore.order.backup = cm_state_snapshot(state);
+    restore.order.made_ms = SIM_WALL_MS + world->now_us / 1000;
+}
+
+bool restore_has_backup(void)
+{
+    return restore.order.backup != NULL;
+}
+
 /* In half of the worlds the first backup stays the only one. */
 static void back_up(struct world *world, void *subject, uint64_t is_repeated)
 {
     (void)subject;
     const struct cm_state *state = verify_leader_state(world);
     bool is_wanted = restore.order.backup == NULL || (is_repeated != 0 && events_once_in(6));
-    if (state != NULL && state->chain_count > 0 && restore.stage == STAGE_IDLE && is_wanted) {
-        world_trace(world, "event: backup at index %llu", (unsigned long long)state->applied);
-        buf_unref(restore.order.backup);
-        restore.order.backup = cm_state_snapshot(state);
-        restore.order.made_ms = SIM_WALL_MS + world->now_us / 1000;
-    }
+    if (state != NULL && state->chain_count > 0 && restore.stage == STAGE_IDLE && is_wanted)
+        restore_replace_backup(world, state);
     world_plan(world, events_draw(1, BACKUP_US), back_up, NULL, is_repeated);
 }
 
@@ -161,13 +170,8 @@ static void watch(struct world *world, void *subject, uint64_t number)
     world_plan(world, POLL_US, watch, NULL, 0);
 }
 
-static bool begin(struct world *world)
+void restore_begin(struct world *world)
 {
-    if (restore.stage != STAGE_IDLE || restore.order.backup == NULL ||
-        world->now_us < restore.since_us + LOAD_MIN_US)
-        return false;
-    world_trace(world, "event: all masters are lost");
-    events_note(COVERAGE_RESTORE);
     faults.masters.stage = CHORE_IDLE;
     for (uint32_t id = 1; id <= world->options.masters; id++) {
         struct sim_process *master = master_of(world, id);
@@ -181,6 +185,16 @@ static bool begin(struct world *world)
     fault_start_later(master_of(world, 1), 500000);
     enter(world, STAGE_RESTORING);
     world_plan(world, POLL_US, watch, NULL, 0);
+}
+
+static bool begin(struct world *world)
+{
+    if (restore.stage != STAGE_IDLE || restore.order.backup == NULL || rollback_is_staged() ||
+        world->now_us < restore.since_us + LOAD_MIN_US)
+        return false;
+    world_trace(world, "event: all masters are lost");
+    events_note(COVERAGE_RESTORE);
+    restore_begin(world);
     return true;
 }
 

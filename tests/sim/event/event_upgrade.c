@@ -18,7 +18,7 @@ static struct {
 static void init(struct world *world)
 {
     /* Nodes store the map, which a restore needs, from FEATURES_RESTORE on. */
-    bool may_be_first = !events_include(COVERAGE_RESTORE) && events_once_in(3);
+    bool may_be_first = !events_include_restore() && events_once_in(3);
     upgrade.is_staged = true;
     upgrade.level =
         (uint32_t)events_draw(may_be_first ? FEATURES_NONE : FEATURES_RESTORE, FEATURES_KNOWN - 1);

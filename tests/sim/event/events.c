@@ -18,6 +18,7 @@ static const struct event_kind *const kinds[COVERAGE_EVENTS] = {
     [COVERAGE_DRAIN] = &event_drain,           [COVERAGE_SPLIT] = &event_split,
     [COVERAGE_UPGRADE] = &event_upgrade,       [COVERAGE_BUCKET_RECREATED] = &event_recreate,
     [COVERAGE_RESTORE] = &event_restore,       [COVERAGE_RESTART_FROM] = &event_restart_from,
+    [COVERAGE_ROLLBACK] = &event_rollback,
 };
 
 static struct {
@@ -64,6 +65,11 @@ void events_submit(struct cl_submit submit, sim_done *done, void *context)
 bool events_include(enum coverage_event event)
 {
     return events.has_pair && (events.pair[0] == event || events.pair[1] == event);
+}
+
+bool events_include_restore(void)
+{
+    return events_include(COVERAGE_RESTORE) || events_include(COVERAGE_ROLLBACK);
 }
 
 /* ---- counting ---- */
@@ -208,7 +214,8 @@ void events_end(void)
 
 bool events_hold_faults(void)
 {
-    return events.has_pair && (events.has_ended || restore_needs_quiet(events.world));
+    return events.has_pair && (events.has_ended || restore_needs_quiet(events.world) ||
+                               rollback_needs_quiet(events.world));
 }
 
 bool events_are_finished(struct text *ret_pending)

@@ -33,6 +33,8 @@ void events_release(struct coverage *sum);
 
 /* Is it one of this world's pair? */
 bool events_include(enum coverage_event event);
+/* Does this world's pair lead to a restore of the masters? */
+bool events_include_restore(void);
 /* The event has just happened. It is in progress until its kind says that it is over. */
 void events_note(enum coverage_event event);
 /* A client submits this operation. */
@@ -53,7 +55,8 @@ struct event_kind {
 };
 
 extern const struct event_kind event_failover, event_power_cut, event_corruption, event_full_disk,
-    event_drain, event_split, event_upgrade, event_recreate, event_restore, event_restart_from;
+    event_drain, event_split, event_upgrade, event_recreate, event_restore, event_restart_from,
+    event_rollback;
 
 uint64_t events_draw(uint64_t low, uint64_t high);
 bool events_once_in(uint64_t of);
@@ -85,6 +88,17 @@ void upgrade_finish(struct world *world);
 
 /* A restore has been waiting for a quiet moment for a while. */
 bool restore_needs_quiet(const struct world *world);
+bool restore_has_backup(void);
+void restore_replace_backup(struct world *world, const struct cm_state *state);
+/* The operator gives up all masters, and restores them from the backup. */
+void restore_begin(struct world *world);
+
+/* ---- event_rollback.c ---- */
+
+bool rollback_is_staged(void);
+/* The state of the masters that run is not the cluster's. */
+bool rollback_has_all_masters(void);
+bool rollback_needs_quiet(const struct world *world);
 
 /* ---- work_archive.c: objects that are written once, in worlds with events or coding ---- */
 

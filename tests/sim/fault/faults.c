@@ -87,7 +87,7 @@ static void next_fault(struct world *world, void *subject, uint64_t number)
 static void rule_out_faults(const struct world *world)
 {
     /* The marks that expose a disk that went back (D16) are as old as the backup, or given up. */
-    if (events_include(COVERAGE_RESTORE) || events_include(COVERAGE_RESTART_FROM))
+    if (events_include_restore() || events_include(COVERAGE_RESTART_FROM))
         faults.is_enabled[LEDGER_FAULT_RESTORE_DISK] = false;
     /* Without the sums and counts, nothing notices rows that a store hides (R40, R46). */
     if (world->founding_level < FEATURES_COUNTS)

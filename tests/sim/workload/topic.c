@@ -152,8 +152,7 @@ static void answered(void *context, const struct cl_effect *effect)
         changes_returned(actor->update, result);
     /* Restored masters do not know a bucket that neither their backup nor any node had. */
     if (actor->insists && result->err == ERR_NO_BUCKET && submit->kind == CL_OP_ADMIN &&
-        events_include(COVERAGE_RESTORE) &&
-        !slice_equal(submit->bucket, slice_of_text(TOPIC_BUCKET)))
+        events_include_restore() && !slice_equal(submit->bucket, slice_of_text(TOPIC_BUCKET)))
         return;
     if (actor->insists && result->err != ERR_OK && result->err != ERR_NO_KEY &&
         result->err != ERR_BUCKET_EXISTS)

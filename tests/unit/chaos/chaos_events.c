@@ -96,7 +96,9 @@ START_TEST(every_event_is_planned_twice_in_a_row_and_with_every_other)
     for (unsigned first = 0; first < COVERAGE_EVENTS; first++) {
         for (unsigned second = 0; second < COVERAGE_EVENTS; second++) {
             bool is_upgrade = first == COVERAGE_UPGRADE || second == COVERAGE_UPGRADE;
-            if (first == second || (!is_upgrade && second != COVERAGE_RESTART_FROM))
+            if (first == COVERAGE_ROLLBACK || second == COVERAGE_ROLLBACK)
+                ck_assert_uint_eq(table.pairs[first][second], 0); /* the simulator's */
+            else if (first == second || (!is_upgrade && second != COVERAGE_RESTART_FROM))
                 ck_assert_msg(table.pairs[first][second] > 0, "%u, %u", first, second);
         }
     }

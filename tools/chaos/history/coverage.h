@@ -43,7 +43,8 @@
     X(UPGRADE, "upgrade")                                                                          \
     X(BUCKET_RECREATED, "recreate")                                                                \
     X(RESTORE, "restore")                                                                          \
-    X(RESTART_FROM, "restart-from")
+    X(RESTART_FROM, "restart-from")                                                                \
+    X(ROLLBACK, "rollback")
 
 #define COVERAGE_FEATURE_CONSTANT(constant, name) COVERAGE_##constant,
 enum coverage_feature { COVERAGE_FEATURE_LIST(COVERAGE_FEATURE_CONSTANT) COVERAGE_FEATURES };

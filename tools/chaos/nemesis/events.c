@@ -56,6 +56,8 @@ static const struct {
 
 /* Only the simulator has a workload of imports. */
 #define CHAOS_FEATURES (COVERAGE_ALL_FEATURES & ~COVERAGE_BIT(COVERAGE_IMPORTS))
+/* Only the simulator rolls the masters back. */
+#define CHAOS_EVENTS (COVERAGE_ALL_EVENTS & ~COVERAGE_BIT(COVERAGE_ROLLBACK))
 
 /* Re-creating a bucket affects that bucket alone. What counts is therefore not the workloads, but
  * the features that nemesis/bucket_recreated.c uses in its bucket. */
@@ -104,7 +106,7 @@ static uint32_t features_used(const struct book *book, const struct fault *fault
 
 void events_count(const struct book *book, const struct faults *faults, struct coverage *ret_table)
 {
-    coverage_init(ret_table, CHAOS_FEATURES, COVERAGE_ALL_EVENTS);
+    coverage_init(ret_table, CHAOS_FEATURES, CHAOS_EVENTS);
     for (uint32_t i = 0; i < faults->count; i++) {
         const struct fault *fault = &faults->items[i];
         uint32_t used = fault->events_count == 0 ? 0 : features_used(book, fault);
