@@ -4,12 +4,14 @@
  * at any moment, and its successor inherits or lacks the uncommitted entry. Fragments arrive late
  * and twice, holders lose what they have not synced, and the encoder can compute wrong bytes. With
  * RESTART an operator restarts the chain from an empty stale replica, and the lost one is set aside.
+ * The operator discards that copy and orders the lost history's fragments deleted, in any order (R151).
  * With STALE it is restarted from a head that died with an uncommitted CODED entry, and a chunk
  * repair can run at any moment (R101).
  * Holders do not change here; coding_groups.pml covers that.
  *
  * The claims: every holder has the right fragment for each stub that can be read, also in a
- * set-aside copy; and when nothing is left to do, no other fragment or record exists.
+ * set-aside copy that the operator has not given up; and when nothing is left to do, no other
+ * fragment or record exists.
  *
  * holds:
  * holds: -DRESTART
@@ -24,6 +26,8 @@
  * fails: -DBREAK=DEAD_BEFORE_DECODED
  * fails: -DBREAK=PURGE_DOES_NOT_WAIT
  * fails: -DBREAK=RESTART_IGNORED -DRESTART
+ * fails: -DBREAK=ORDER_IGNORES_COPY -DRESTART
+ * fails: -DBREAK=ORDER_COVERS_LATER -DRESTART
  * fails: -DBREAK=REPLAY_WRITES_STUB -DSTALE
  * fails: -DBREAK=REPAIR_TRUSTS_RECORD -DSTALE
  */
@@ -39,6 +43,8 @@
 #define RESTART_IGNORED 10    /* R100 */
 #define REPLAY_WRITES_STUB 11 /* R101 */
 #define REPAIR_TRUSTS_RECORD 12 /* R101 */
+#define ORDER_IGNORES_COPY 13 /* R151: it takes effect while a set-aside copy is undecided */
+#define ORDER_COVERS_LATER 14 /* R151: it also covers a later restart */
 #ifndef BREAK
 #define BREAK 0
 #endif
@@ -57,6 +63,8 @@ byte entry_of;
 bit begun[ATTEMPTS + 1], coded[ATTEMPTS + 1], dead[ATTEMPTS + 1]; /* committed records */
 byte chunk = BYTES, set_aside;
 bit is_released, has_purge_record, is_restarted; /* released: deleted, and past the grace period */
+bit is_discarded, is_away; /* the operator's order; the lost replica is on a removed disk */
+bit is_accepted;           /* the operator has given the order for this restart */
 byte attempts, failovers;
 bit has_stale_head; /* its log ends with the CODED entry of attempt 1 */
 byte running, confirmed; /* in the head's memory */
@@ -93,7 +101,8 @@ end: do
   od
 }
 
-#define FATE_IS_DEAD(a) (chunk != a && (!is_restarted || BREAK == RESTART_IGNORED) && \
+#define IS_GIVEN_UP (is_discarded && (set_aside == 0 || is_away || BREAK == ORDER_IGNORES_COPY))
+#define FATE_IS_DEAD(a) (chunk != a && (!is_restarted || IS_GIVEN_UP || BREAK == RESTART_IGNORED) && \
                          ((!begun[a] && !coded[a]) || BREAK == CLEANUP_GUESSES))
 
 active [2 * ATTEMPTS] proctype fragment() {
@@ -129,6 +138,10 @@ end: do
 #ifdef RESTART
   :: d_step { !is_restarted && !is_released -> is_restarted = 1; set_aside = chunk; chunk = 0; running = 0;
        order(0, 0); begun[1] = 0; begun[2] = 0; coded[1] = 0; coded[2] = 0; dead[1] = 0; dead[2] = 0 }
+  :: d_step { set_aside != 0 && !is_away -> set_aside = 0 }
+  :: d_step { set_aside != 0 && !is_away -> is_away = 1 }
+  :: d_step { is_restarted && !is_discarded -> is_discarded = 1; is_accepted = 1 }
+  :: d_step { BREAK == ORDER_COVERS_LATER && !is_restarted && !is_discarded -> is_discarded = 1 }
 #endif
 #ifdef STALE
   :: atomic { entry == CODE && entry_of == 1 && !has_stale_head && !is_released ->
@@ -146,8 +159,8 @@ end: do
 active proctype claims() {
   if
   :: atomic { IS_STUB(chunk) && !is_released && !IS_COMPLETE(chunk) -> assert(false) }
-  :: atomic { IS_STUB(set_aside) && !IS_COMPLETE(set_aside) -> assert(false) }
+  :: atomic { IS_STUB(set_aside) && !IS_COMPLETE(set_aside) && !(is_away && is_accepted) -> assert(false) }
   :: atomic { timeout -> assert(chunk == 0 && !(begun[1] | begun[2] | coded[1] | coded[2] | dead[1] | dead[2]));
-       assert(is_restarted || (cached[1] | cached[2]) == 0) }
+       assert((is_restarted && !is_discarded) || (cached[1] | cached[2]) == 0) }
   fi
 }

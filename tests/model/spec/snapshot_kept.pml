@@ -3,6 +3,7 @@
  * One key is put, given new metadata (which shares its chunks, as an append does) and deleted,
  * around two cuts. A record is named by the position that wrote it, and an upload by the position at
  * which it was born. Snapshots are deleted, restored masters forget them, and heads are replaced.
+ * DELETED stands for a deletion record; deletion.pml covers how long the masters keep it.
  * With COPY=RESYNC a joiner is filled meanwhile, and with COPY=SPLIT the child of a split.
  *
  * The claims: a snapshot that nobody has deleted shows its record and has its chunks; no record or
