@@ -22,6 +22,7 @@
 #include "chainnode/core/repair/logged_names.h"
 #include "chainnode/core/repair/record_fetch.h"
 #include "chainnode/core/repair/record_repair.h"
+#include "chainnode/core/replica/deletions.h"
 #include "chainnode/core/replica/group_map.h"
 #include "chainnode/core/replica/read_wait.h"
 #include "chainnode/core/replica/refuse.h"
@@ -179,6 +180,7 @@ void cn_core_free(struct cn_core *core)
     cn_txns_free(core);
     cn_held_writes_free(core);
     cn_catalog_free(core);
+    cn_deletions_free(core);
     cn_survey_free(core);
     cn_logged_names_free(core);
     cn_groups_free(core);
@@ -227,7 +229,7 @@ static void receive_node(struct cn_core *core, const struct cn_event *event)
         cn_recv_records_fetched(core, event);
     else if (type == WIRE_FRAGMENT)
         cn_recv_fragment(core, event);
-    else if (type == WIRE_FRAGMENT_DONE)
+    else if (type == WIRE_FRAGMENT_DONE && event->message->u.fragment_done.request != 0)
         cn_recv_fragment_done(core, &event->message->u.fragment_done);
     else if (type == WIRE_FATE_ASK)
         cn_recv_fate_ask(core, event);

@@ -14,6 +14,7 @@
 #include "chainnode/core/reports/disk_health.h"
 #include "chainnode/core/reports/link_report.h"
 #include "chainnode/core/reports/map_ack.h"
+#include "chainnode/core/reports/obedience.h"
 #include "chainnode/core/reports/quota_told.h"
 #include "chainnode/core/resync/old_copy.h"
 #include "chainnode/core/resync/sync_pace.h"
@@ -178,6 +179,7 @@ static void send_heartbeat(struct cn_core *core)
     cn_quotas_tell(core, &beat);
     cn_cuts_report(core, &beat);
     cn_catalog_report(core, &beat);
+    cn_obedience_report(core, &beat);
     cn_survey_report(core, &beat);
     cn_single_writes_report(core, &beat);
     cn_coding_report_finish(core, &beat);

@@ -2,6 +2,7 @@
 
 #include "chainnode/core/chain.h"
 #include "chainnode/core/coding/job.h"
+#include "chainnode/core/replica/deletions.h"
 #include "chainnode/core/replica/group_map.h"
 #include "chainnode/core/replica/lease.h"
 #include "chainnode/core/replica/snapshot_catalog.h"
@@ -291,13 +292,14 @@ static void store_rows(struct cn_core *core)
 enum {
     PAGE_ENTRIES_MIN = 16,
     MAP_ENTRIES_MAX =
-        2 * (BOUND_CHAINS + BOUND_NODES + BOUND_BUCKETS + BOUND_SNAPSHOTS + BOUND_CODING_GROUPS),
+        (2 * (BOUND_CHAINS + BOUND_NODES + BOUND_BUCKETS + BOUND_SNAPSHOTS + BOUND_CODING_GROUPS)) +
+        WIRE_DELETIONS_MAX,
 };
 
 static uint32_t entries_of(const struct wire_config *page)
 {
     return PAGE_ENTRIES_MIN + page->rows_count + page->nodes_count + page->buckets_count +
-           page->snapshots_count + page->groups_count;
+           page->snapshots_count + page->groups_count + page->deletions_count;
 }
 
 /* Pages of one version are kept until the last has come: a map is installed whole or not at all,
@@ -343,6 +345,7 @@ void cn_recv_config(struct cn_core *core, const struct wire_message *message)
     for (uint32_t i = 0; i < core->pages_count; i++)
         install_page(core, &core->pages[i].u.config);
     install_page(core, config);
+    cn_deletions_install(core, config);
     cn_catalog_install(core, config);
     cn_groups_install(core, config);
     cn_coding_follow_map(core);

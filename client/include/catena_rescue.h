@@ -95,6 +95,26 @@ CATENA_API enum catena_status catena_admin_discard(struct catena_client *client,
                                                    const struct catena_copy *copy,
                                                    const char *suffix, bool is_forced);
 
+/* The erasure-coded fragments of what the restarts of a chain have lost. Only a set-aside copy, or
+ * a replica that is still away, can refer to them. */
+struct catena_lost_fragments {
+    uint32_t chain;
+    uint64_t restart_epoch; /* of its newest restart */
+    uint64_t bytes;         /* on all disks together, as far as their holders have counted */
+    bool is_discarded;      /* their deletion is ordered */
+};
+/* Asks the masters. Ascending by chain, at most 1024. Free *ret_items with free(). */
+CATENA_API enum catena_status
+catena_admin_lost_fragments_list(struct catena_client *client,
+                                 struct catena_lost_fragments **ret_items, size_t *ret_count);
+/* Orders their deletion, which begins when every node has reported that it has no set-aside copy
+ * left to recover. A disk that returns later cannot recover its coded objects.
+ * CATENA_CONDITION_FAILED: the chain was restarted again. CATENA_UNSUPPORTED: the cluster is below
+ * feature level 10. */
+CATENA_API enum catena_status
+catena_admin_lost_fragments_discard(struct catena_client *client,
+                                    const struct catena_lost_fragments *fragments);
+
 /* Gives up the lost records of a chain, which catena_damaged_get lists: their keys no longer exist,
  * and can be listed and written again. Nothing else changes. CATENA_BUSY: the chain was still being
  * repaired at the deadline. CATENA_UNSUPPORTED: the cluster is below feature level 10, or only

@@ -26,6 +26,7 @@
 #include "config_master/core/leader/topology.h"
 #include "config_master/core/retired/donors.h"
 #include "config_master/core/retired/inventory.h"
+#include "config_master/core/retired/obedience.h"
 #include "config_master/core/retired/orders.h"
 #include "config_master/core/snapshots/snapshots.h"
 #include "config_master/core/status/durability.h"
@@ -159,6 +160,7 @@ static void accept(struct cm_core *core, struct cm_conn *conn, const struct wire
     /* Last: these emit, which invalidates `message`. */
     cm_op_quota_heard(core);
     cm_snapshots_heard(core, beat);
+    cm_obedience_heard(core, beat);
     if (beat->wants_time)
         cm_time_commit(core);
 }

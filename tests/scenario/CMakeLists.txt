@@ -1,5 +1,6 @@
 add_subdirectory(chain)
 add_subdirectory(coding)
+add_subdirectory(deletion)
 add_subdirectory(holder)
 add_subdirectory(listing)
 add_subdirectory(load)

@@ -59,6 +59,14 @@ stories=$(grep -nE "\b($diary)\b" $(grep -v CHANGELOG <<<"$pages") /dev/null)
 [ -z "$stories" ] || complain "$stories
     the manual says what is, not how it came"
 
+# The protocol names every file of the node's core that deletes more than bookkeeping, or else its folder.
+deleters=$(sed -n '/^### Everything that deletes data/,/^## /p' $protocol)
+for file in $(sources '*.c' | grep '^chainnode/core/' | xargs -r grep -lP '(kv_batch_(single_)?delete(_range)?\((?!.*CN_FAMILY_META)|cn_rows_delete_some\()'); do
+    name=${file#chainnode/core/}
+    grep -qF -e "\`${name%.c}\`" -e "\`${name%/*}/\`" <<<"$deleters" ||
+        complain "$file deletes data: name it and its permission in $protocol, \"Everything that deletes data\""
+done
+
 for page in docs/man/*.[1-8]; do
     [ -e "$page" ] || continue
     mandoc -T lint -W warning "$page" || bad=1

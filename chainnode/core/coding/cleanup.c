@@ -223,7 +223,7 @@ static enum err visit_dead(struct cn_core *core, struct cn_coding_head *head,
         cn_walk_fail(core, &head->cleanup);
     else if (group != NULL)
         begin_deletion(core, head, attempt, group, version.lsn > head->pushed_lsn);
-    else if (cn_group_is_retired(core, attempt->group))
+    else if (cn_group_is_gone(core, attempt->group))
         cn_attempt_order(core, head->chain, CN_CODING_DEAD, attempt, NULL);
     return ERR_OK;
 }

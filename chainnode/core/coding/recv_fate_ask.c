@@ -6,6 +6,7 @@
 #include "chainnode/core/fragment/fate_ask.h"
 #include "chainnode/core/fragment/send.h"
 #include "chainnode/core/repair/lost_stripes.h"
+#include "chainnode/core/replica/deletions.h"
 #include "chainnode/core/state/entry.h"
 #include "chainnode/core/state/keys.h"
 #include "chainnode/core/state/losses.h"
@@ -55,7 +56,7 @@ static enum wire_fate_kind fate_without_record(const struct cn_core *core,
     if (err != ERR_NOT_FOUND || chain->proof.is_rotten || cn_losses_are_open(chain))
         return WIRE_FATE_PENDING;
     if (cn_is_restarted_since(chain, stripe->attempt))
-        return WIRE_FATE_UNKNOWN;
+        return cn_history_is_discarded(core, chain) ? WIRE_FATE_DEAD : WIRE_FATE_UNKNOWN;
     /* A head that was deposed knows nothing of its successors' attempts. */
     return origin_compare(stripe->attempt, chain->settled) > 0 ? WIRE_FATE_PENDING : WIRE_FATE_DEAD;
 }

@@ -30,6 +30,15 @@ struct cn_slot_change *cn_slot_change(struct cn_core *core, struct cn_slot *slot
     return change;
 }
 
+void cn_questions_outdate(struct cn_holder *holder, const struct wire_stripe *stripe)
+{
+    LIST_FOREACH (link, &holder->tasks) {
+        struct cn_task *task = CONTAINER_OF(link, struct cn_task, link);
+        if (wire_stripe_same_attempt(&task->stripe, stripe))
+            task->is_outdated = true;
+    }
+}
+
 struct cn_slot_change *cn_slot_put(struct cn_core *core, struct cn_slot *slot,
                                    const struct wire_stub *stub, struct buf *bytes)
 {
@@ -39,12 +48,7 @@ struct cn_slot_change *cn_slot_put(struct cn_core *core, struct cn_slot *slot,
     change->bytes = buf_ref(bytes);
     holder->change_bytes += bytes->length;
     slot->puts++;
-    /* R107: a "live" that is on its way may be older than a deletion that this put has followed. */
-    LIST_FOREACH (link, &holder->tasks) {
-        struct cn_task *task = CONTAINER_OF(link, struct cn_task, link);
-        if (wire_stripe_same_attempt(&task->stripe, &stub->stripe))
-            task->is_outdated = true;
-    }
+    cn_questions_outdate(holder, &stub->stripe);
     return change;
 }
 

@@ -45,6 +45,10 @@ struct cn_slot_change *cn_slot_change(struct cn_core *core, struct cn_slot *slot
 struct cn_slot_change *cn_slot_put(struct cn_core *core, struct cn_slot *slot,
                                    const struct wire_stub *stub, struct buf *bytes);
 
+/* R107: a "live" that is on its way may be older than a deletion that a put or hint has followed.
+ */
+void cn_questions_outdate(struct cn_holder *holder, const struct wire_stripe *stripe);
+
 /* Requests are refused while the queue is full. Background work pauses long before. */
 bool cn_slot_changes_are_full(const struct cn_holder *holder);
 bool cn_slot_changes_are_many(const struct cn_holder *holder);

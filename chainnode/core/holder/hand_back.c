@@ -3,19 +3,17 @@
 #include "base/kv_gap.h"
 #include "chainnode/core/format/work.h"
 #include "chainnode/core/fragment/fate_ask.h"
-#include "chainnode/core/fragment/fetch.h"
 #include "chainnode/core/fragment/send.h"
 #include "chainnode/core/replica/group_map.h"
 #include "chainnode/core/state/effects.h"
 #include "chainnode/core/state/link.h"
 
-enum { RESEND_US = 500000, FETCH_POLL_US = 5000 };
+enum { RESEND_US = 500000 };
 
 enum phase {
     PHASE_LIST,    /* asks the holder for the names after `checked` */
     PHASE_COMPARE, /* looks for the next stripe that the holder lacks */
     PHASE_ASK,     /* asks the chain for that stripe's fate */
-    PHASE_FETCH,   /* the fate is unknown: if no holder has the stripe, it was deleted */
     PHASE_SEND,    /* reads and sends the fragment; the next list shows whether it was stored */
     PHASE_DONE,
 };
@@ -30,7 +28,6 @@ struct cn_hand_back {
     struct buf *names;              /* the holder's last page; owned or NULL */
     struct wire_stripe stripe;      /* the last one that the holder lacked */
     bool is_dead;                   /* the attempt of that stripe is */
-    struct cn_stripe_fetch *fetch;  /* owned or NULL */
 };
 
 void cn_hand_back_cancel(struct cn_slot *slot)
@@ -38,7 +35,6 @@ void cn_hand_back_cancel(struct cn_slot *slot)
     if (slot->hand_back == NULL)
         return;
     buf_unref(slot->hand_back->names);
-    cn_stripe_fetch_free(slot->hand_back->fetch);
     mem_free(slot->hand_back);
     slot->hand_back = NULL;
 }
@@ -177,17 +173,6 @@ static void compare(struct cn_core *core, const struct cn_slot *slot)
 
 /* ---- one stripe ---- */
 
-/* The restarted chain never deletes such an attempt (D124). */
-static bool is_of_lost_history(const struct cn_core *core, const struct wire_stripe *stripe)
-{
-    const struct cn_chain *chain = cn_chain_of_stripe(core, stripe);
-    for (uint32_t i = 0; chain != NULL && i < chain->row.restarts_count; i++)
-        if (stripe->attempt.epoch < chain->row.restarts[i].epoch &&
-            origin_compare(stripe->attempt, chain->row.restarts[i].position) > 0)
-            return true;
-    return false;
-}
-
 static bool take_fate(struct cn_core *core, const struct wire_fate *answer)
 {
     const struct cn_slot *slot = slot_awaiting(core, PHASE_ASK, answer->request);
@@ -196,29 +181,9 @@ static bool take_fate(struct cn_core *core, const struct wire_fate *answer)
     slot->hand_back->is_dead = answer->fate == WIRE_FATE_DEAD;
     if (answer->fate == WIRE_FATE_DEAD)
         skip_stripe(core, slot);
-    else if (answer->fate == WIRE_FATE_LIVE)
+    else if (answer->fate != WIRE_FATE_PENDING)
         enter(core, slot->hand_back, PHASE_SEND);
-    else if (answer->fate == WIRE_FATE_UNKNOWN)
-        enter(core, slot->hand_back,
-              is_of_lost_history(core, &answer->stripe) ? PHASE_SEND : PHASE_FETCH);
     return true;
-}
-
-static void poll_fetch(struct cn_core *core, const struct cn_slot *slot)
-{
-    struct cn_hand_back *state = slot->hand_back;
-    if (state->fetch == NULL)
-        state->fetch = cn_stripe_fetch_new(core, &state->stripe, slot->name.slot);
-    if (!state->fetch->is_done) {
-        state->due_us = core->now_us + FETCH_POLL_US;
-        return;
-    }
-    if (state->fetch->read_bytes > 0)
-        enter(core, state, PHASE_SEND);
-    else if (state->fetch->err == ERR_NOT_FOUND)
-        skip_stripe(core, slot);
-    cn_stripe_fetch_free(state->fetch);
-    state->fetch = NULL;
 }
 
 static void send_fragment(struct cn_core *core, const struct cn_work *work)
@@ -272,9 +237,6 @@ static void run_phase(struct cn_core *core, const struct cn_slot *slot, uint32_t
         break;
     case PHASE_ASK:
         cn_fate_ask(core, state->request, &state->stripe, false);
-        break;
-    case PHASE_FETCH:
-        poll_fetch(core, slot);
         break;
     case PHASE_SEND:
         read_fragment(core, slot, holder);

@@ -2,6 +2,7 @@
 
 #include "chainnode/core/holder/audit.h"
 #include "chainnode/core/holder/hand_back.h"
+#include "chainnode/core/holder/lost_history.h"
 #include "chainnode/core/holder/serve.h"
 #include "chainnode/core/holder/tasks.h"
 #include "chainnode/core/integrity/donor.h"
@@ -101,6 +102,7 @@ static void follow_map(struct cn_core *core)
                 (void)cn_slot_make(core, group->id, (uint8_t)i);
     LIST_FOREACH (link, &holder->slots)
         follow(core, CN_SLOT_OF(link));
+    cn_lost_history_follow_map(core);
     cn_holder_wake(core, core->now_us);
 }
 
@@ -164,6 +166,7 @@ void cn_holder_run(struct cn_core *core)
         else
             step_former(core, slot);
     }
+    cn_lost_history_search(core);
     cn_tasks_start(core);
 }
 
@@ -183,7 +186,9 @@ bool cn_holder_receive(struct cn_core *core, const struct cn_event *event)
     else if (type == WIRE_FRAGMENT_LISTED)
         cn_recv_fragment_listed(core, event);
     else if (type == WIRE_FATE)
-        cn_recv_fate(core, &event->message->u.fate);
+        cn_recv_fate(core, event->node, &event->message->u.fate);
+    else if (type == WIRE_FRAGMENT_DONE)
+        cn_recv_hint_done(core, &event->message->u.fragment_done);
     else
         return false;
     return true;
@@ -241,6 +246,7 @@ void cn_holder_report(struct cn_core *core)
         if (report->slots_count < WIRE_SLOT_REPORTS_MAX)
             slots[report->slots_count++] = report_of(core, CN_SLOT_OF(link));
     }
+    cn_lost_history_report(core, report);
 }
 
 void cn_core_fragments(const struct cn_core *core, struct cn_fragment_counts *ret_counts)

@@ -60,6 +60,10 @@ void cn_slot_free(struct cn_core *core, struct cn_slot *slot)
     PRE(slot->audit == NULL && slot->changes == 0 && slot->rebuilds == 0);
     (void)map_remove(&cn_holder(core)->by_group[slot->name.slot], slot->name.stripe.group);
     list_remove(&slot->link);
+    size_t cursor = 0;
+    for (void *tally; (tally = map_next(&slot->lost_history, &cursor, NULL)) != NULL;)
+        mem_free(tally);
+    map_release(&slot->lost_history);
     mem_free(slot);
 }
 

@@ -26,7 +26,8 @@ struct cn_marks {
     uint64_t count;
     struct cn_fragment_key next; /* where the round continues; empty between rounds */
     uint64_t due_us;             /* when the next round begins */
-    uint32_t rounds;             /* since there was last a reason to expect a new result */
+    uint64_t resting; /* of the marks: those that wait for an operator, as of the last round */
+    uint32_t rounds;  /* since there was last a reason to expect a new result */
 };
 
 struct cn_slot {
@@ -60,12 +61,17 @@ struct cn_slot {
     bool is_listed;                 /* an audit has compared all names since `since` */
     bool is_checked; /* its rebuild, or its comparison in this epoch, has ended and is durable */
 
+    struct cn_fragment_key search; /* where the search for a lost history goes on; empty: nowhere */
+    struct map lost_history;       /* chain -> what the slot has of it (lost_history.c); owned */
+    uint64_t lost_attempts;        /* found in this round, and not discarded */
+
     struct cn_hand_back *hand_back; /* owned or NULL */
     struct cn_fragment_key dropped; /* the last key deleted of a released slot; empty: none */
     bool is_gone;                   /* its last records are being deleted */
 };
 
-/* The rebuild of one fragment, or the question for the fate of one unconfirmed attempt. */
+/* The rebuild of one fragment, or the question for the fate of one unconfirmed attempt. If the
+ * attempt is dead, either goes on as a hint to the siblings. */
 struct cn_task {
     struct list_node link;
     struct cn_slot *slot;
@@ -76,9 +82,10 @@ struct cn_task {
     uint64_t fetch_us;             /* when that fetch began */
     uint8_t fetches;
     uint64_t request; /* of the question that is open; 0: none */
+    uint32_t awaited; /* one bit for each slot that has not confirmed the hint; 0 before it */
     uint8_t asks;
     uint64_t asked_us; /* for the first time */
-    bool is_outdated;  /* a fragment of the attempt has arrived since the question left */
+    bool is_outdated;  /* a fragment or a hint has arrived since the question left */
     uint64_t due_us;
 };
 
@@ -102,6 +109,10 @@ struct cn_holder {
     struct map reads;      /* for other nodes, on the driver's threads; a set of hashes (serve.c) */
     uint64_t paced_us;     /* `repair-rate` allows the next rebuild then */
     uint64_t next_page_us; /* the next audit of a complete slot may list a page then */
+
+    uint64_t restarts; /* a digest of the chain restarts in the map (lost_history.c) */
+    bool is_searching; /* the slots have not all been searched for what those lost */
+    uint64_t search_due_us;
 
     struct cn_fragment_counts counts; /* only the counters */
 };

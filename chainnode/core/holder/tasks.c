@@ -1,10 +1,12 @@
 #include "chainnode/core/holder/tasks.h"
 
+#include "base/features.h"
 #include "chainnode/core/fragment/fate_ask.h"
 #include "chainnode/core/fragment/fetch.h"
 #include "chainnode/core/fragment/send.h"
 #include "chainnode/core/holder/audit.h"
 #include "chainnode/core/holder/changes.h"
+#include "chainnode/core/holder/lost_history.h"
 #include "chainnode/core/replica/group_map.h"
 #include "chainnode/core/state/link.h"
 
@@ -20,11 +22,23 @@ enum {
     PENDING_PAUSE_US = 500000,
     ROUND_PAUSE_US = 500000,
     ROUND_DOUBLINGS_MAX = 3,
-    MARK_PAUSE_US = 10000, /* more for each mark that a round leaves */
+    MARK_PAUSE_US = 10000,     /* more for each mark that a round leaves */
+    RESTING_PAUSE_US = 200000, /* and more for each that waits for an operator */
     BURST_US = 100000,
 };
 
 #define TASK_OF(node) CONTAINER_OF(node, struct cn_task, link)
+
+static struct cn_task *task_new(struct cn_holder *holder, struct cn_task fields)
+{
+    struct cn_task *task = mem_alloc(sizeof *task);
+    *task = fields;
+    list_append(&holder->tasks, &task->link);
+    holder->rebuilds += task->is_rebuild;
+    holder->questions += !task->is_rebuild;
+    task->slot->rebuilds += task->is_rebuild;
+    return task;
+}
 
 static void task_free(struct cn_holder *holder, struct cn_task *task)
 {
@@ -45,7 +59,9 @@ static void end_with(struct cn_core *core, struct cn_task *task, enum cn_slot_ch
 /* The next round of the marks tries again. */
 static void postpone(struct cn_core *core, struct cn_task *task)
 {
-    if (task->is_marked)
+    if (task->awaited != 0 && core->features >= FEATURES_DELETION_RECORDS)
+        end_with(core, task, CN_SLOT_DOUBT);
+    else if (task->is_marked || task->awaited != 0)
         task_free(cn_holder(core), task);
     else
         end_with(core, task, CN_SLOT_MISSING);
@@ -67,6 +83,16 @@ static bool is_lost(const struct cn_task *task)
     return task->is_rebuild && task->is_marked && task->fetch->err != ERR_UNREACHABLE;
 }
 
+static void tell_siblings(struct cn_core *core, const struct cn_task *task)
+{
+    const struct wire_group *group = cn_group(core, task->stripe.group);
+    const struct wire_message hint = {.type = WIRE_FATE,
+                                      .u.fate = {.stripe = task->stripe, .fate = WIRE_FATE_DEAD}};
+    for (uint32_t i = 0; group != NULL && i < group->slots_count; i++)
+        if ((task->awaited & 1U << i) != 0)
+            cn_send_any(core, group->slots[i].node, &hint);
+}
+
 static void ask(struct cn_core *core, struct cn_task *task)
 {
     if (task->asks == 0)
@@ -84,7 +110,10 @@ static void ask(struct cn_core *core, struct cn_task *task)
         task->request = cn_request_new(core);
     task->due_us = core->now_us + ((uint64_t)ANSWER_US << task->asks++);
     cn_holder_wake(core, task->due_us);
-    cn_fate_ask(core, task->request, &task->stripe, is_lost(task));
+    if (task->awaited != 0)
+        tell_siblings(core, task);
+    else
+        cn_fate_ask(core, task->request, &task->stripe, is_lost(task));
 }
 
 /* R105: a restarted chain never says that a half-sent stripe is dead. But the stripe may only look
@@ -113,6 +142,21 @@ static void judge_failure(struct cn_core *core, struct cn_task *task, uint8_t fa
     }
 }
 
+/* R107: a sibling that compared its names while this slot had the attempt has no doubt about it.
+ * One that is away compares again when it returns, as this node does after a crash. */
+static void delete_and_tell(struct cn_core *core, struct cn_task *task)
+{
+    const struct wire_group *group = cn_group(core, task->stripe.group);
+    struct cn_task hint = {.slot = task->slot, .stripe = task->stripe};
+    for (uint32_t i = 0; group != NULL && hint.slot->is_held && i < group->slots_count; i++)
+        if (i != hint.slot->name.slot &&
+            cn_holder_is_alive(core, group->slots[i].node, &group->slots[i].disk))
+            hint.awaited |= 1U << i;
+    end_with(core, task, CN_SLOT_DELETE);
+    if (hint.awaited != 0)
+        ask(core, task_new(cn_holder(core), hint));
+}
+
 static bool has_attempt(const struct cn_core *core, const struct cn_slot *slot,
                         const struct wire_stripe *stripe)
 {
@@ -123,27 +167,46 @@ static bool has_attempt(const struct cn_core *core, const struct cn_slot *slot,
     return is_there;
 }
 
-/* R107: a sibling that compared its names while this slot had the attempt has no doubt about it. */
-static void tell_siblings(struct cn_core *core, const struct cn_task *task)
-{
-    const struct wire_group *group = cn_group(core, task->stripe.group);
-    const struct wire_message hint = {.type = WIRE_FATE,
-                                      .u.fate = {.stripe = task->stripe, .fate = WIRE_FATE_DEAD}};
-    if (group == NULL || !task->slot->is_held || !has_attempt(core, task->slot, &task->stripe))
-        return;
-    for (uint32_t i = 0; i < group->slots_count; i++)
-        if (i != task->slot->name.slot && group->slots[i].node != 0)
-            cn_send_any(core, group->slots[i].node, &hint);
-}
-
-static void take_hint(struct cn_core *core, const struct wire_stripe *stripe)
+/* A hint deletes nothing. It is confirmed when the attempt has a durable mark, or no fragment. */
+static void take_hint(struct cn_core *core, uint32_t node, const struct wire_stripe *stripe)
 {
     for (uint8_t number = 0; number < BOUND_FRAGMENTS; number++) {
         struct cn_slot *slot = cn_slot_find(core, stripe->group, number);
-        if (slot != NULL && slot->is_held && !cn_slot_changes_are_full(cn_holder(core)) &&
-            has_attempt(core, slot, stripe))
-            (void)cn_slot_change(core, slot, CN_SLOT_DOUBT, stripe);
+        if (slot == NULL || !slot->is_held || cn_slot_changes_are_full(cn_holder(core)))
+            continue;
+        const struct wire_message done = {.type = WIRE_FRAGMENT_DONE,
+                                          .u.fragment_done = {.stripe = *stripe, .slot = number}};
+        if (has_attempt(core, slot, stripe))
+            cn_slot_change(core, slot, CN_SLOT_DOUBT, stripe)->node = node;
+        else
+            cn_send_any(core, node, &done);
+        cn_questions_outdate(cn_holder(core), stripe);
     }
+}
+
+void cn_recv_hint_done(struct cn_core *core, const struct wire_fragment_done *done)
+{
+    struct cn_holder *holder = cn_holder(core);
+    LIST_FOREACH_SAFE (link, &holder->tasks) {
+        struct cn_task *task = TASK_OF(link);
+        if (task->awaited == 0 || done->slot >= BOUND_FRAGMENTS ||
+            !wire_stripe_same_attempt(&task->stripe, &done->stripe))
+            continue;
+        task->awaited &= ~(1U << done->slot);
+        if (task->awaited == 0) {
+            task_free(holder, task);
+            cn_holder_wake(core, core->now_us);
+        }
+    }
+}
+
+/* The mark stays, unless it stands for nothing. */
+static void keep_for_operator(struct cn_core *core, struct cn_task *task)
+{
+    if (!cn_lost_history_count(core, task->slot, &task->stripe) && task->slot->puts == 0)
+        end_with(core, task, CN_SLOT_CONFIRM);
+    else
+        postpone(core, task);
 }
 
 static void obey(struct cn_core *core, struct cn_task *task, uint8_t fate)
@@ -153,21 +216,22 @@ static void obey(struct cn_core *core, struct cn_task *task, uint8_t fate)
               (unsigned long long)task->stripe.group, task->slot->name.slot,
               (unsigned long long)task->stripe.attempt.epoch,
               (unsigned long long)task->stripe.attempt.lsn);
-        tell_siblings(core, task);
-        end_with(core, task, CN_SLOT_DELETE);
+        delete_and_tell(core, task);
     } else if (task->is_rebuild) {
         judge_failure(core, task, fate);
     } else if (fate == WIRE_FATE_LIVE && !task->is_outdated) {
         end_with(core, task, CN_SLOT_CONFIRM);
+    } else if (fate == WIRE_FATE_UNKNOWN) {
+        keep_for_operator(core, task);
     } else {
         postpone(core, task);
     }
 }
 
-void cn_recv_fate(struct cn_core *core, const struct wire_fate *answer)
+void cn_recv_fate(struct cn_core *core, uint32_t node, const struct wire_fate *answer)
 {
     if (answer->request == 0)
-        take_hint(core, &answer->stripe);
+        take_hint(core, node, &answer->stripe);
     LIST_FOREACH (link, &cn_holder(core)->tasks) {
         struct cn_task *task = TASK_OF(link);
         if (task->request != 0 && task->request == answer->request &&
@@ -266,13 +330,7 @@ static void start(struct cn_core *core, struct cn_task wanted)
             wire_stripe_equal(&other->stripe, &wanted.stripe))
             return;
     }
-    struct cn_task *task = mem_alloc(sizeof *task);
-    *task = wanted;
-    list_append(&holder->tasks, &task->link);
-    holder->rebuilds += task->is_rebuild;
-    holder->questions += !task->is_rebuild;
-    task->slot->rebuilds += task->is_rebuild;
-    run(core, task);
+    run(core, task_new(holder, wanted));
 }
 
 /* Marks are read only while no batch is in flight, so that they agree with their count. */
@@ -290,8 +348,8 @@ static void end_round(struct cn_core *core, struct cn_slot *slot, struct cn_mark
             cn_audit_begin(core, slot, CN_AUDIT_NAMES);
     }
     marks->next.length = 0;
-    marks->due_us =
-        core->now_us + ((uint64_t)ROUND_PAUSE_US << marks->rounds) + (marks->count * MARK_PAUSE_US);
+    marks->due_us = core->now_us + ((uint64_t)ROUND_PAUSE_US << marks->rounds) +
+                    (marks->count * MARK_PAUSE_US) + (marks->resting * RESTING_PAUSE_US);
     marks->rounds += marks->rounds < ROUND_DOUBLINGS_MAX;
 }
 
@@ -304,6 +362,8 @@ static void start_marked(struct cn_core *core, struct cn_slot *slot, struct cn_m
     if (marks->next.length == 0 && is_rebuild) {
         slot->lost[1] = slot->lost[0];
         slot->lost[0] = 0;
+    } else if (marks->next.length == 0) {
+        cn_lost_history_begin_round(slot);
     }
     struct cn_fragment_key to = cn_fragment_key_end(marks->space, &slot->name, CN_SCOPE_SLOT);
     struct kv_scan scan = kv_scan_begin(&core->kv, CN_FAMILY_META, cn_fragment_key_slice(&from),

@@ -13,6 +13,8 @@ void cn_tasks_step(struct cn_core *core);
 /* Starts as many as the windows and `repair-rate` allow, those with the least margin first. */
 void cn_tasks_start(struct cn_core *core);
 void cn_tasks_cancel(struct cn_core *core, const struct cn_slot *slot);
-void cn_recv_fate(struct cn_core *core, const struct wire_fate *answer);
+void cn_recv_fate(struct cn_core *core, uint32_t node, const struct wire_fate *answer);
+/* A FRAGMENT_DONE with request 0 confirms a hint. */
+void cn_recv_hint_done(struct cn_core *core, const struct wire_fragment_done *done);
 
 #endif

@@ -6,6 +6,7 @@
 #include "chainnode/core/integrity/bad_chunks.h"
 #include "chainnode/core/integrity/content.h"
 #include "chainnode/core/integrity/counts.h"
+#include "chainnode/core/replica/deletions.h"
 #include "chainnode/core/replica/key_log.h"
 #include "chainnode/core/replica/lineage.h"
 #include "chainnode/core/replica/set_aside_table.h"
@@ -237,8 +238,10 @@ enum err cn_load(struct cn_core *core)
     enum err err = load_chains(core);
     if (err == ERR_OK)
         err = cn_stored_map_load(core);
-    if (err == ERR_OK)
+    if (err == ERR_OK) {
+        cn_deletions_load(core);
         cn_catalog_load(core);
+    }
     if (err == ERR_OK)
         err = cn_set_aside_load(core);
     return err == ERR_OK ? load_purges(core) : err;

@@ -37,7 +37,7 @@ const struct wire_coded_chunk *cn_describe_stub(struct cn_core *core, const stru
         cn_refuse(core, event->conn, request, ERR_UNSUPPORTED, NULL, CN_CODED_TEXT);
         return NULL;
     }
-    if (group == NULL && !cn_group_is_retired(core, stub->stripe.group)) {
+    if (group == NULL && !cn_group_is_gone(core, stub->stripe.group)) {
         cn_refuse(core, event->conn, request, ERR_BUSY, NULL,
                   "this node does not know the coding group of the chunk yet");
         return NULL;
@@ -90,7 +90,7 @@ void cn_recv_chunk_get(struct cn_core *core, const struct cn_event *event)
         return;
     }
     bool is_retry = get->wants_addresses;
-    if (cn_group_is_retired(core, stub.stripe.group) ||
+    if (cn_group_is_gone(core, stub.stripe.group) ||
         (is_retry && is_left_over(core, name, &stub))) {
         cn_refuse(core, event->conn, get->request, ERR_UPLOAD_GONE, NULL, NULL);
         return;

@@ -3,8 +3,8 @@
 #include "base/features.h"
 #include "base/hash.h"
 #include "chainnode/core/format/stored_group.h"
+#include "chainnode/core/replica/deletions.h"
 #include "chainnode/core/replica/orders.h"
-#include "chainnode/core/replica/snapshot_catalog.h"
 #include "chainnode/core/replica/stored_map.h"
 #include "chainnode/core/state/effects.h"
 #include "chainnode/core/state/map.h"
@@ -106,12 +106,12 @@ const struct wire_group *cn_group_next(const struct cn_core *core, size_t *curso
     return group;
 }
 
-bool cn_group_is_retired(const struct cn_core *core, uint64_t id)
+bool cn_group_is_gone(const struct cn_core *core, uint64_t id)
 {
     const struct wire_group *group = map_get(&core->groups.by_id, id);
     if (group != NULL)
         return group->state == WIRE_GROUP_RETIRED;
-    return cn_map_covers(core, id) || PLANTED(R114_UNKNOWN_IS_RETIRED);
+    return cn_map_covers(core, id) || cn_is_deleted(core, WIRE_DELETED_GROUP, id);
 }
 
 bool cn_holder_is_alive(const struct cn_core *core, uint32_t node, const struct uuid *disk)
@@ -183,7 +183,8 @@ bool cn_slot_is_released(const struct cn_core *core, uint64_t group, uint32_t sl
         return false;
     const struct wire_group *known = cn_group(core, group);
     if (known == NULL)
-        return cn_group_is_retired(core, group);
+        return map_get(&core->groups.by_id, group) != NULL || /* see keeps_retirement */
+               cn_is_deleted(core, WIRE_DELETED_GROUP, group);
     if (cn_slot_is_held(core, known, slot))
         return false;
     /* R112. A node that returns may find the group in need of what it has. */

@@ -19,8 +19,8 @@ struct wire_coding_policy cn_coding_policy(const struct cn_core *core, uint64_t 
 const struct wire_group *cn_group(const struct cn_core *core, uint64_t id);
 /* Iterates over all groups; *cursor starts at 0. */
 const struct wire_group *cn_group_next(const struct cn_core *core, size_t *cursor);
-/* Whether the masters have committed that nothing needs the group any more. */
-bool cn_group_is_retired(const struct cn_core *core, uint64_t id);
+/* Whether no later map is expected to have the group. This permits no deletion of fragments. */
+bool cn_group_is_gone(const struct cn_core *core, uint64_t id);
 /* Whether the group is open, and all its holders are complete and alive. */
 bool cn_group_is_writable(const struct cn_core *core, const struct wire_group *group);
 /* One of the writable groups of a shape, chosen by `random`; NULL if there is none. */

@@ -1,6 +1,7 @@
 #include "chainnode/core/replica/snapshot_catalog.h"
 
 #include "chainnode/core/format/stored_snapshot.h"
+#include "chainnode/core/replica/deletions.h"
 #include "chainnode/core/replica/stored_map.h"
 #include "chainnode/core/state/effects.h"
 #include "chainnode/core/state/map.h"
@@ -138,7 +139,7 @@ static void install_page(struct cn_core *core, const struct wire_config *page)
         bool is_gone = info->state == WIRE_SNAPSHOT_GONE;
         catalog->deletions += is_gone ? 1 : 0;
         if (is_gone && !is_in_gap(catalog, page->version, info->id)) {
-            /* Its absence says the same. */
+            /* Its deletion record says the same, or below that feature level its absence. */
             struct cn_key key = cn_key_stored_snapshot(info->id);
             forget(catalog, info->id);
             kv_batch_delete(batch_for(core, page), CN_FAMILY_META, cn_key_slice(&key));
@@ -203,17 +204,12 @@ enum err cn_snapshot_state(const struct cn_core *core, uint64_t bucket, uint64_t
     return snapshot->info.state == WIRE_SNAPSHOT_READY ? ERR_OK : ERR_NOT_READY;
 }
 
-bool cn_map_covers(const struct cn_core *core, uint64_t id)
-{
-    return id <= core->map_version && !is_in_gap(&core->snapshots, core->map_version, id);
-}
-
 bool cn_snapshot_is_deleted(const struct cn_core *core, uint64_t id)
 {
     const struct snapshot *snapshot = map_get(&core->snapshots.by_id, id);
     if (snapshot != NULL)
         return snapshot->info.state == WIRE_SNAPSHOT_GONE;
-    return cn_map_covers(core, id);
+    return cn_is_deleted(core, WIRE_DELETED_SNAPSHOT, id);
 }
 
 const struct wire_map_snapshot *cn_snapshot_next(const struct cn_core *core, size_t *cursor)

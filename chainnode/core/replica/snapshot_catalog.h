@@ -17,8 +17,6 @@ void cn_catalog_report(struct cn_core *core, struct wire_heartbeat *beat);
 /* For a read: OK, NO_BUCKET, or NOT_READY if the installed map is too old to tell. */
 enum err cn_snapshot_state(const struct cn_core *core, uint64_t bucket, uint64_t id,
                            uint64_t map_version);
-/* Whether the installed map would have a snapshot or coding group with this id if it existed. */
-bool cn_map_covers(const struct cn_core *core, uint64_t id);
 /* Whether the masters have committed that the snapshot is deleted or called off. */
 bool cn_snapshot_is_deleted(const struct cn_core *core, uint64_t id);
 /* Iterates over the snapshots that are ready, in no order. *cursor begins at 0. NULL at the end. */

@@ -3,6 +3,7 @@
 #include "base/bytes.h"
 #include "base/hash.h"
 #include "chainnode/core/format/rows_codec.h"
+#include "chainnode/core/format/stored_deletion.h"
 #include "chainnode/core/format/stored_group.h"
 #include "chainnode/core/format/stored_snapshot.h"
 #include "chainnode/core/state/effects.h"
@@ -379,6 +380,7 @@ struct page {
     struct wire_snapshot_gap snapshot_gaps[WIRE_SNAPSHOT_GAPS_MAX];
     struct wire_group groups[PAGE_GROUPS];
     struct wire_group_slot slots[PAGE_GROUPS][BOUND_FRAGMENTS];
+    struct wire_deletion deletions[WIRE_DELETIONS_PER_PAGE];
     uint8_t summary[WIRE_SUMMARY_BYTES];
     struct wire_serial revoked[BOUND_REVOCATIONS];
 };
@@ -420,7 +422,7 @@ static void tell_page(struct page *page, bool more)
     page->tell(page->context, &page->message);
     config->page++;
     config->rows_count = config->nodes_count = config->buckets_count = config->snapshots_count = 0;
-    config->groups_count = 0;
+    config->groups_count = config->deletions_count = 0;
     config->trust_version = 0; /* only the first page has these */
     config->revoked_count = 0;
     config->snapshot_gaps_count = 0;
@@ -551,7 +553,7 @@ static bool add(struct page *page, struct slice key, struct slice value)
         return true; /* m/f, m/i, m/q, m/s, m/t, m/v, m/w */
     if (config->rows_count == PAGE_ROWS || config->nodes_count == PAGE_NODES ||
         config->buckets_count == PAGE_BUCKETS || config->snapshots_count == PAGE_SNAPSHOTS ||
-        config->groups_count == PAGE_GROUPS)
+        config->groups_count == PAGE_GROUPS || config->deletions_count == WIRE_DELETIONS_PER_PAGE)
         tell_page(page, true);
     if (value.length == 0 || value.data[0] != FORMAT)
         return false;
@@ -560,6 +562,9 @@ static bool add(struct page *page, struct slice key, struct slice value)
         return add_snapshot(page, key, value);
     if (key.data[2] == CN_STORED_GROUP)
         return add_group(page, key, value);
+    if (key.data[2] == CN_STORED_DELETION)
+        return cn_stored_deletion_decode(
+            key, value, &page->deletions[page->message.u.config.deletions_count++]);
     if (key.data[2] == 'b')
         return key.length == KEY_PREFIX + 8 && add_bucket(page, bytes_get_u64(id), value);
     if (key.length != KEY_PREFIX + 4)
@@ -589,6 +594,7 @@ static enum err tell_map(const struct kv *store, const struct uuid *cluster, boo
     config->buckets = page->buckets;
     config->snapshots = page->snapshots;
     config->groups = page->groups;
+    config->deletions = page->deletions;
     config->snapshot_gaps = page->snapshot_gaps;
     if (version != NULL) {
         config->version = bytes_get_u64(version->data + 1);
@@ -603,6 +609,7 @@ static enum err tell_map(const struct kv *store, const struct uuid *cluster, boo
     if (version != NULL || wants_remains) {
         add_summary(page, kv);
         add_trust(page, kv);
+        config->first_ids = cn_stored_first_ids(kv);
         struct kv_scan rows =
             kv_scan_begin(kv, CN_FAMILY_META, slice_of_text("m/"), slice_of_text("m0"));
         rows.err = failure != ERR_OK

@@ -4,6 +4,8 @@
  * Rows of family META; a complete map replaces all of m/b, m/c and m/n, in one batch.
  *     m/b + bucket u64  state, created, name
  *     m/c + chain u32   the newest active row that this node knows
+ *     m/d + version u64, kind u8, id u64  a deletion record (deletions.h)
+ *     m/e               the first ids that only such a record deletes
  *     m/w               the highest version that an older map has replaced (R104)
  *     m/f               the highest founding number of masters that it was told
  *     m/g + id u64      a coding group (group_map.h)

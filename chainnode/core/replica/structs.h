@@ -40,12 +40,11 @@ struct cn_deletions {
     uint64_t report_due_us; /* obedience is not reported again before */
 };
 
-/* For each job of a head that acts on deletion records: the version of the map under which its last
+/* For each job of a head that cleans up after buckets: the version of the map under which its last
  * pass began that left nothing to delete (R150). */
 struct cn_obedience {
     uint64_t uploads;
     uint64_t sweep;
-    uint64_t cuts;
 };
 
 /* See single_writes.h. */

@@ -11,6 +11,7 @@
 #include "chainnode/core/replica/snapshot_catalog.h"
 #include "chainnode/core/snapshot/cut.h"
 #include "chainnode/core/state/keys.h"
+#include "chainnode/core/state/losses.h"
 #include "chainnode/core/write/admission.h"
 
 /* Work is counted in records read. A node reads up to 100,000 a second, or deletes 11,000. */
@@ -219,6 +220,13 @@ static bool has_work(const struct cn_core *core, const struct cn_chain *chain)
         return chain->settled.lsn >= pass->wait_lsn;
     return pass == NULL || pass->deletions != core->snapshots.deletions ||
            pass->losses != cn_snapshot_losses_digest(chain);
+}
+
+bool cn_collection_is_done(const struct cn_core *core, const struct cn_chain *chain)
+{
+    const struct cn_collection *pass = chain->snapshots.collection;
+    return pass != NULL && !pass->is_running && pass->deletions == core->snapshots.deletions &&
+           !cn_losses_are_open(chain);
 }
 
 /* Chains take turns in the order of their numbers. */

@@ -15,5 +15,7 @@
 
 uint64_t cn_collect_due_us(const struct cn_core *core);
 void cn_collect_tick(struct cn_core *core);
+/* Whether this head has removed the cuts of all snapshots that it knows to be deleted. */
+bool cn_collection_is_done(const struct cn_core *core, const struct cn_chain *chain);
 
 #endif

@@ -23,7 +23,6 @@ struct cn_cut {
 struct cn_collection {
     uint64_t deletions; /* the value of cn_snapshots.deletions when the last pass began */
     uint64_t losses;    /* the digest of the chain's losses at that time */
-    uint64_t obeyed;    /* the map version at that time; 0 once the pass has skipped a bucket */
     bool is_running;
     uint64_t bucket;      /* the pass has finished all lower buckets */
     struct cn_key cursor; /* not empty: the next kept record of that bucket */

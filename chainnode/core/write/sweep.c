@@ -4,6 +4,7 @@
 #include "chainnode/core/format/rows_codec.h"
 #include "chainnode/core/format/rows_version.h"
 #include "chainnode/core/objects/history.h"
+#include "chainnode/core/replica/deletions.h"
 #include "chainnode/core/replica/rotten.h"
 #include "chainnode/core/state/index.h"
 #include "chainnode/core/state/losses.h"
@@ -108,13 +109,16 @@ static enum err sweep_history(struct round *round, uint64_t bucket)
     const struct cn_bucket *known = cn_bucket(round->core, bucket);
     struct cn_sweep *sweep = round->chain->sweep;
     struct cn_ledger ledger;
+    bool is_deleted = cn_bucket_is_deleted(round->core, bucket);
+    bool is_ended = is_deleted || (known != NULL && known->history == 0);
+    if (is_deleted)
+        sweep->obeyed = 0;
     if (is_feed_damaged(round->chain, bucket))
         return ERR_OK;
-    enum err err =
-        trim(round, bucket, known != NULL && known->history != 0 ? UINT64_MAX : 0, &ledger);
+    enum err err = trim(round, bucket, is_ended ? 0 : UINT64_MAX, &ledger);
     if (err != ERR_OK)
         return err;
-    if (known == NULL && ledger.first == ledger.next && ledger.next > 1)
+    if (is_deleted && ledger.first == ledger.next && ledger.next > 1)
         order_ledger(round, bucket, &ledger, 0, true);
     sweep->bytes += ledger.bytes;
     if (ledger.bytes > sweep->largest_bytes) {
@@ -141,11 +145,13 @@ static enum err trim_largest(struct round *round)
 /* A holder that died has left its fences; the next one of that lock takes them away, or this. */
 static void sweep_fence(struct round *round, const struct cn_object_key *key, struct kv_scan *rows)
 {
-    if (cn_bucket(round->core, cn_without_space(key->bucket)) != NULL) {
+    if (!cn_bucket_is_deleted(round->core, cn_without_space(key->bucket))) {
         struct cn_key next = key_of(round->chain, key->bucket + 1);
         kv_scan_seek(rows, cn_key_slice(&next));
-    } else if (cn_index_key(round->core, round->chain, key->bucket, key->name, UINT64_MAX) ==
-               NULL) {
+        return;
+    }
+    round->chain->sweep->obeyed = 0;
+    if (cn_index_key(round->core, round->chain, key->bucket, key->name, UINT64_MAX) == NULL) {
         struct cn_admission drop = {
             .update = {.kind = WIRE_ENTRY_DELETE, .bucket = key->bucket, .key = key->name},
         };
@@ -197,6 +203,7 @@ static void sweep_chain(struct round *round)
         /* Locks once in each epoch; and again where it costs little, for a store may hide rows. */
         bool has_locks = chain->sweep_us == 0 || chain->claim_leases.by_hash.count < LEASES_FEW;
         chain->sweep = mem_calloc(1, sizeof *chain->sweep);
+        chain->sweep->obeyed = core->map_version;
         chain->sweep->cursor =
             key_of(chain, cn_in_space(has_locks ? CN_SPACE_LOCKS : CN_SPACE_FENCES, 0));
     }
@@ -206,6 +213,8 @@ static void sweep_chain(struct round *round)
         return;
     if (err != ERR_OK)
         cn_unreadable(core, chain, true, err);
+    else if (chain->sweep->obeyed != 0)
+        chain->obedience.sweep = chain->sweep->obeyed;
     mem_free(chain->sweep);
     chain->sweep = NULL;
     uint64_t pause_us = core->options.history_keep_ms * 1000 / 4;

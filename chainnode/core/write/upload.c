@@ -4,6 +4,7 @@
 #include "chainnode/core/chunks/upload_owner.h"
 #include "chainnode/core/format/rows_codec.h"
 #include "chainnode/core/format/rows_multi.h"
+#include "chainnode/core/replica/deletions.h"
 #include "chainnode/core/state/effects.h"
 #include "chainnode/core/state/index.h"
 #include "chainnode/core/state/intents.h"
@@ -157,13 +158,11 @@ void cn_uploads_free(struct cn_core *core)
 
 /* ---- uploads of buckets that are gone ---- */
 
-/* A map as new as the one under which it was opened lacks the bucket (ids are never used twice,
- * R37). */
+/* Without a deletion record, only a map as new as the one under which it was opened can tell. */
 static bool is_bucket_gone(const struct cn_core *core, uint64_t bucket,
                            const struct cn_multi_row *row)
 {
-    return core->map_version >= row->map_version &&
-           cn_bucket_state(core, bucket, core->map_version) == ERR_NO_BUCKET;
+    return core->map_version >= row->map_version && cn_bucket_is_deleted(core, bucket);
 }
 
 static void drop_upload(struct cn_core *core, struct cn_chain *chain,
@@ -189,6 +188,7 @@ enum err cn_multi_watch(struct cn_core *core, struct cn_chain *chain)
     struct cn_key to = cn_key_chain(chain->id + 1);
     struct kv_scan rows =
         kv_scan_begin(&core->kv, CN_FAMILY_MULTI, cn_key_slice(&from), cn_key_slice(&to));
+    uint64_t obeyed = core->map_version;
     while (kv_scan_next(&rows)) {
         struct cn_multi_key name;
         struct cn_multi_row row;
@@ -197,13 +197,16 @@ enum err cn_multi_watch(struct cn_core *core, struct cn_chain *chain)
             rows.err = ERR_CORRUPT;
             break;
         }
-        if (name.number == 0 && is_bucket_gone(core, name.bucket, &row))
+        if (name.number == 0 && is_bucket_gone(core, name.bucket, &row)) {
             drop_upload(core, chain, &name);
+            obeyed = chain->obedience.uploads;
+        }
         struct cn_key next = cn_key_part(chain->id, name.bucket, name.name, name.id,
                                          UINT32_MAX); /* over its parts */
-        if (cn_bucket(core, name.bucket) != NULL)     /* none of this bucket's uploads has to go */
+        if (!cn_bucket_is_deleted(core, name.bucket)) /* none of this bucket's uploads has to go */
             next = cn_key_multi_name(chain->id, name.bucket + 1, slice_of(NULL, 0));
         kv_scan_seek(&rows, cn_key_slice(&next));
     }
+    chain->obedience.uploads = obeyed;
     return kv_scan_end(&rows);
 }

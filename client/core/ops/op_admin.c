@@ -79,6 +79,8 @@ static bool is_explained_refusal(const struct op *op, enum err err)
         return err == ERR_NO_BUCKET && snapshot_is_named(op->in.bucket);
     if (admin_op == WIRE_ADMIN_NODE_DRAIN || admin_op == WIRE_ADMIN_NODE_MAINTENANCE)
         return err == ERR_INVALID;
+    if (admin_op == WIRE_ADMIN_HISTORY_DISCARD)
+        return err == ERR_NOT_FOUND || err == ERR_CONDITION;
     if (admin_op == WIRE_ADMIN_BUCKET_CODING_SET || admin_op == WIRE_ADMIN_BUCKET_CODING_GET)
         return err == ERR_INVALID || err == ERR_CONDITION || err == ERR_NO_SPACE;
     return admin_op >= WIRE_ADMIN_SNAPSHOT_CREATE && admin_op <= WIRE_ADMIN_SCHEDULE_DELETE &&

@@ -78,6 +78,7 @@ static const char *const admin_verbs[] = {
     [WIRE_ADMIN_BUCKET_CODING_LIST] = "list buckets with erasure coding",
     [WIRE_ADMIN_KEY_CHANGES] = "list changed access keys",
     [WIRE_ADMIN_BUCKET_CHANGES] = "list changed buckets",
+    [WIRE_ADMIN_HISTORY_DISCARD] = "discard the fragments of a lost history",
 };
 
 static const char *const step_verbs[] = {

@@ -20,6 +20,7 @@
 #include "config_master/core/admin/op_chain_forget.h"
 #include "config_master/core/admin/op_chains_split.h"
 #include "config_master/core/admin/op_changes.h"
+#include "config_master/core/admin/op_history_discard.h"
 #include "config_master/core/admin/op_init_chains.h"
 #include "config_master/core/admin/op_key_change.h"
 #include "config_master/core/admin/op_key_list.h"
@@ -174,6 +175,8 @@ static void request_start(struct cm_core *core, struct cm_request *request)
         cm_op_schedule(core, request);
         break;
     case WIRE_ADMIN_HISTORY_DISCARD:
+        cm_op_history_discard(core, request);
+        break;
     case WIRE_ADMIN_STATUS:
         IMPOSSIBLE("answered by cm_admin_start");
     }
@@ -234,7 +237,7 @@ static bool answered_before(struct cm_core *core, struct cm_request *request)
 static bool is_known(uint32_t op)
 {
     return (op >= WIRE_ADMIN_INIT_CHAINS && op <= WIRE_ADMIN_BUCKET_VERSIONING) ||
-           (op >= WIRE_ADMIN_CERTIFICATE_REVOKE && op <= WIRE_ADMIN_BUCKET_CHANGES);
+           (op >= WIRE_ADMIN_CERTIFICATE_REVOKE && op <= WIRE_ADMIN_HISTORY_DISCARD);
 }
 
 void cm_admin_start(struct cm_core *core, uint64_t conn, const struct wire_message *message)

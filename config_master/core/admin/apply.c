@@ -14,6 +14,7 @@
 #include "config_master/core/admin/op_chain_forget.h"
 #include "config_master/core/admin/op_chains_split.h"
 #include "config_master/core/admin/op_features.h"
+#include "config_master/core/admin/op_history_discard.h"
 #include "config_master/core/admin/op_init_chains.h"
 #include "config_master/core/admin/op_key_change.h"
 #include "config_master/core/admin/op_key_used.h"
@@ -29,6 +30,7 @@
 #include "config_master/core/state/apply_nodes.h"
 #include "config_master/core/state/apply_snapshots.h"
 #include "config_master/core/state/cm_state.h"
+#include "config_master/core/state/deletions.h"
 #include "config_master/core/state/group_table.h"
 #include "config_master/core/state/node_profile.h"
 #include "config_master/core/state/node_return.h"
@@ -126,6 +128,9 @@ static void apply_admin(struct cm_apply *apply, const struct cm_item *item)
     case CM_ITEM_SCHEDULE_DELETE:
         cm_apply_schedule(apply, item, &answer);
         break;
+    case CM_ITEM_HISTORY_DISCARD:
+        cm_apply_history_discard(apply, item, &answer);
+        break;
     case CM_ITEM_BUCKET_CODING:
         cm_apply_bucket_coding(apply, item, &answer);
         break;
@@ -143,7 +148,6 @@ static void apply_admin(struct cm_apply *apply, const struct cm_item *item)
     case CM_ITEM_SNAPSHOT_ADOPT:
     case CM_ITEM_SNAPSHOTS_EXPIRE:
     case CM_ITEM_DELETIONS_FORGET:
-    case CM_ITEM_HISTORY_DISCARD:
     case CM_ITEM_GROUP:
     case CM_ITEM_RETIRED:
     case CM_ITEM_SINGLE_WRITES:
@@ -222,6 +226,9 @@ static void apply_item(struct cm_apply *apply, const struct cm_item *item)
     case CM_ITEM_SNAPSHOTS_EXPIRE:
         cm_apply_snapshots_expire(apply, item);
         break;
+    case CM_ITEM_DELETIONS_FORGET:
+        cm_deletions_forget(apply->state, item->u.obeyed_version);
+        break;
     case CM_ITEM_GROUP:
         apply_group(apply, item);
         break;
@@ -258,7 +265,6 @@ static void apply_item(struct cm_apply *apply, const struct cm_item *item)
     case CM_ITEM_BUCKET_VERSIONING:
     case CM_ITEM_BUCKET_OBJECT_LOCK:
     case CM_ITEM_BUCKET_HISTORY:
-    case CM_ITEM_DELETIONS_FORGET:
     case CM_ITEM_HISTORY_DISCARD:
     case CM_ITEM_SNAPSHOT_BEGIN:
     case CM_ITEM_SNAPSHOT_DELETE:

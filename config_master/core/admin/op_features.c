@@ -6,6 +6,7 @@
 #include "config_master/core/leader/context.h"
 #include "config_master/core/leader/features.h"
 #include "config_master/core/state/apply_context.h"
+#include "config_master/core/state/deletions.h"
 
 /* `admin set features N`: an operator does not want to wait. */
 void cm_features_set(struct cm_core *core, struct cm_request *request)
@@ -45,6 +46,7 @@ void cm_apply_features(struct cm_apply *apply, const struct cm_item *item, struc
 {
     if (item->u.features.level > apply->state->features)
         apply->state->features = item->u.features.level;
+    cm_deletions_begin(apply->state, apply->index);
     answer->value = apply->state->features;
     if (apply->observer != NULL && apply->observer->on_features != NULL)
         apply->observer->on_features(apply->observer->context);

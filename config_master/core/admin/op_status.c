@@ -2,6 +2,7 @@
 
 #include "base/features.h"
 #include "base/text.h"
+#include "config_master/core/admin/op_history_discard.h"
 #include "config_master/core/admin/op_scrub.h"
 #include "config_master/core/admin/tls_only.h"
 #include "config_master/core/leader/conn.h"
@@ -63,6 +64,7 @@ void cm_op_status(struct cm_core *core, uint64_t conn, const struct wire_admin *
         cm_master_stores_status(core, message);
         add_notice(core, message, cm_snapshot_losses_print);
         add_notice(core, message, cm_donors_print_notices);
+        cm_lost_fragments_status(core, message);
         cm_layout_status(core, message);
         cm_durability_status(core, message);
         reply->time_ms = core->time.running_ms;

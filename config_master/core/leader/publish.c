@@ -6,6 +6,7 @@
 #include "config_master/core/leader/effects.h"
 #include "config_master/core/leader/live.h"
 #include "config_master/core/state/bucket_snapshots.h"
+#include "config_master/core/state/deletions.h"
 #include "config_master/core/state/group_table.h"
 #include "config_master/core/state/summary.h"
 #include "config_master/core/state/trust.h"
@@ -136,6 +137,7 @@ static bool fits_a_delta(const struct cm_core *core, const struct cm_conn *conn,
     const struct cm_state *state = core->state;
     if (gets_node_map(conn) &&
         (from < state->snapshots.floor || from < state->groups.floor ||
+         state->deletions.count - cm_deletions_since(state, from) > WIRE_DELETIONS_PER_PAGE ||
          count_groups(state, from) > PAGE_GROUPS ||
          count_snapshots(state, from, page_rows(core) + 1) > page_rows(core)))
         return false;
@@ -266,6 +268,35 @@ static bool fill_page_groups(const struct cm_core *core, struct cm_stream *strea
     return from + count < all->count;
 }
 
+/* True if more records follow. */
+static bool fill_deletions(const struct cm_state *state, struct wire_message *message,
+                           uint32_t from)
+{
+    const struct cm_deletions *all = &state->deletions;
+    struct wire_config *config = &message->u.config;
+    uint32_t left = all->count - from;
+    uint32_t count = left < WIRE_DELETIONS_PER_PAGE ? left : WIRE_DELETIONS_PER_PAGE;
+    struct wire_deletion *records = cm_message_alloc(message, count * sizeof *records);
+    for (uint32_t i = 0; i < count; i++)
+        records[i] = all->items[from + i];
+    config->deletions = records;
+    config->deletions_count = count;
+    config->deletions_floor = all->floor;
+    config->first_ids = all->first_ids;
+    return count < left;
+}
+
+static bool fill_page_deletions(const struct cm_state *state, struct cm_stream *stream,
+                                struct wire_message *message)
+{
+    const struct wire_config *config = &message->u.config;
+    bool has_more =
+        fill_deletions(state, message, cm_deletions_after(state, stream->last_deletion));
+    if (config->deletions_count > 0)
+        stream->last_deletion = config->deletions[config->deletions_count - 1];
+    return has_more;
+}
+
 /* The revocations, if they have changed since that version of the map. */
 static void fill_trust(const struct cm_state *state, struct wire_message *message, uint64_t from)
 {
@@ -295,6 +326,7 @@ static void send_delta(struct cm_core *core, const struct cm_conn *conn, uint64_
     if (gets_node_map(conn)) {
         fill_delta_snapshots(core->state, message, from);
         fill_delta_groups(core->state, message, from);
+        (void)fill_deletions(core->state, message, cm_deletions_since(core->state, from));
     }
 }
 
@@ -338,6 +370,7 @@ static void send_page(struct cm_core *core, struct cm_conn *conn)
     bool more_buckets = from + buckets_count < state->bucket_count;
     bool more_snapshots = gets_node_map(conn) && fill_page_snapshots(core, stream, message);
     bool more_groups = gets_node_map(conn) && fill_page_groups(core, stream, message);
+    bool more_deletions = gets_node_map(conn) && fill_page_deletions(state, stream, message);
 
     config->rows = rows;
     config->rows_count = rows_count;
@@ -347,7 +380,7 @@ static void send_page(struct cm_core *core, struct cm_conn *conn)
     config->buckets_count = buckets_count;
     config->page = stream->page++;
     config->more = stream->next_chain < state->chain_count || more_nodes || more_buckets ||
-                   more_snapshots || more_groups;
+                   more_snapshots || more_groups || more_deletions;
     stream->is_open = config->more;
 }
 

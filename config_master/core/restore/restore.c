@@ -9,6 +9,7 @@
 #include "config_master/core/restore/restore_evidence.h"
 #include "config_master/core/restore/restore_groups.h"
 #include "config_master/core/restore/restore_snapshots.h"
+#include "config_master/core/state/deletions.h"
 #include "config_master/core/state/restore_pause.h"
 #include "config_master/core/state/rollback.h"
 #include "placement/placement.h"
@@ -713,6 +714,7 @@ struct buf *cm_restore_state(struct cm_restore *restore, uint64_t made_ms, uint6
         restore_nodes(restore, index);
         cm_state_clear_snapshots(state);
         restore_buckets(restore, index);
+        cm_deletions_restore(state, restore->newest.pages, restore->newest.count);
         cm_restore_snapshots(state, restore->newest.pages, restore->newest.count, index);
         cm_restore_groups(state, restore->newest.pages, restore->newest.count, index);
     }
@@ -722,6 +724,7 @@ struct buf *cm_restore_state(struct cm_restore *restore, uint64_t made_ms, uint6
     for (uint32_t i = 0; i < state->bucket_count; i++)
         cm_state_touch_bucket(state, state->buckets[i], index);
     cm_evidence_apply(&restore->evidence, &restore->newest.pages[0].u.config, made_ms, state);
+    cm_deletions_begin(state, known_version + 1);
     cm_restore_group_epochs(state, index);
     cm_restore_snapshot_gap(state, known_version, index);
     if (is_forked || cm_evidence_doubts_keys(&restore->evidence, state))

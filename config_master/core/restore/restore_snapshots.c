@@ -5,6 +5,7 @@
 #include "base/planted.h"
 #include "base/snapshot_name.h"
 #include "config_master/core/state/bucket_snapshots.h"
+#include "config_master/core/state/deletions.h"
 #include "wire/generation.h"
 
 static void restore_one(struct cm_state *state, const struct wire_config *first,
@@ -16,6 +17,10 @@ static void restore_one(struct cm_state *state, const struct wire_config *first,
         if (PLANTED(R96_LOCK_LOST))
             snapshot.locked_until_ms = 0;
         (void)cm_snapshot_recover(state, bucket, &snapshot, index);
+    } else if (snapshot.state == WIRE_SNAPSHOT_HOLDING) { /* it is called off */
+        cm_deletion_add(state, (struct wire_deletion){.kind = WIRE_DELETED_SNAPSHOT,
+                                                      .id = snapshot.id,
+                                                      .version = index});
     } else if (snapshot.state == WIRE_SNAPSHOT_GONE && snapshot.id < index &&
                wire_is_in_gap(first->snapshot_gaps, first->snapshot_gaps_count, first->version,
                               snapshot.id) &&

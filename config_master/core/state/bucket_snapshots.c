@@ -3,6 +3,7 @@
 #include "base/contract.h"
 #include "base/snapshot_name.h"
 #include "base/text.h"
+#include "config_master/core/state/deletions.h"
 #include "wire/generation.h"
 
 /* ---- look-ups ---- */
@@ -225,6 +226,9 @@ void cm_snapshot_remove(struct cm_state *state, struct cm_snapshot *snapshot, ui
     snapshot->state = WIRE_SNAPSHOT_GONE;
     list_remove(&snapshot->link);
     touch(state, snapshot, index);
+    cm_deletion_add(state, (struct wire_deletion){.kind = WIRE_DELETED_SNAPSHOT,
+                                                  .id = snapshot->id,
+                                                  .version = index});
     link_tombstone(state, snapshot);
 }
 

@@ -47,6 +47,7 @@ void cm_state_free(struct cm_state *state)
     }
     mem_free(state->buckets);
     mem_free(state->groups.items);
+    mem_free(state->deletions.items);
     cm_state_clear_retired_copies(state);
     cm_state_release_keys(state);
     cm_change_log_reset(&state->key_log, 0);

@@ -660,6 +660,7 @@ static void item_body_read(struct cm_reader *body, struct cm_item *item)
 static bool is_kind(uint8_t kind)
 {
     return (kind >= CM_ITEM_REGISTER_NODE && kind <= CM_ITEM_BUCKET_VERSIONING) ||
+           kind == CM_ITEM_DELETIONS_FORGET || kind == CM_ITEM_HISTORY_DISCARD ||
            kind == CM_ITEM_NODE_RETURN ||
            (kind >= CM_ITEM_CHAIN_RESTART && kind <= CM_ITEM_RETIRED) ||
            (kind >= CM_ITEM_CERTIFICATE_REVOKE && kind <= CM_ITEM_TIME) || kind == CM_ITEM_TERM;

@@ -2,6 +2,7 @@
 
 #include "base/buf.h"
 #include "config_master/core/state/bucket_snapshots.h"
+#include "config_master/core/state/deletions.h"
 
 enum { RETIRED_MAX = 256, GROUP_BYTES_MIN = 32, POLICY_BYTES_MIN = 24 };
 
@@ -116,6 +117,15 @@ static bool may_replace(const struct cm_group *known, const struct cm_group *pro
            known->epoch <= proposed->epoch && cm_shape_equal(known->shape, proposed->shape);
 }
 
+/* R114: the holders of an adopted group that were never heard from may have whole stripes. */
+static bool is_proven_unused(const struct cm_group *group)
+{
+    uint32_t vacant = 0;
+    for (uint32_t i = 0; i < cm_shape_width(group->shape); i++)
+        vacant += group->slots[i].node == 0;
+    return group->state == WIRE_GROUP_RETIRED && vacant < group->shape.k;
+}
+
 void cm_apply_group(struct cm_apply *apply, const struct cm_item *item)
 {
     struct cm_groups *all = &apply->state->groups;
@@ -133,6 +143,10 @@ void cm_apply_group(struct cm_apply *apply, const struct cm_item *item)
         *known = next;
     all->live_count -= next.state == WIRE_GROUP_RETIRED;
     all->version = apply->state->version = apply->index;
+    if (is_proven_unused(&next))
+        cm_deletion_add(apply->state, (struct wire_deletion){.kind = WIRE_DELETED_GROUP,
+                                                             .id = next.id,
+                                                             .version = apply->index});
 }
 
 /* ---- the snapshot ---- */

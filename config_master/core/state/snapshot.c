@@ -7,6 +7,7 @@
 #include "config_master/core/state/bucket_snapshots.h"
 #include "config_master/core/state/cm_state.h"
 #include "config_master/core/state/codec.h"
+#include "config_master/core/state/deletions.h"
 #include "config_master/core/state/group_table.h"
 #include "config_master/core/state/node_history.h"
 #include "config_master/core/state/node_profile.h"
@@ -36,6 +37,7 @@ enum snapshot_format {
     SNAPSHOT_TERMS = 19,         /* the ids of leader terms (R152) */
     SNAPSHOT_RETURNS = 20,       /* which absent nodes are expected back (R156) */
     SNAPSHOT_RETIRED = 21,       /* retired copies (R146) */
+    SNAPSHOT_DELETIONS = 22,     /* deletion records (R149) */
 };
 
 static void write_node(struct cm_writer *writer, const struct cm_node *node)
@@ -513,6 +515,8 @@ static void read_keeping(struct cm_reader *reader, struct cm_state *state)
 
 static enum snapshot_format format_of(const struct cm_state *state)
 {
+    if (state->deletions.first_ids.index != 0)
+        return SNAPSHOT_DELETIONS;
     if (state->retired_copies.count != 0)
         return SNAPSHOT_RETIRED;
     if (cm_returns_count(state) != 0)
@@ -616,6 +620,8 @@ struct buf *cm_state_snapshot(const struct cm_state *state)
         cm_returns_write(&writer, state);
     if (format >= SNAPSHOT_RETIRED)
         cm_retired_write(&writer, state);
+    if (format >= SNAPSHOT_DELETIONS)
+        cm_deletions_write(&writer, state);
     return cm_writer_take(&writer);
 }
 
@@ -741,6 +747,8 @@ static void read_sections(struct cm_reader *reader, struct cm_state *state, uint
         cm_returns_read(reader, state);
     if (format >= SNAPSHOT_RETIRED && !reader->failed)
         cm_retired_read(reader, state);
+    if (format >= SNAPSHOT_DELETIONS && !reader->failed)
+        cm_deletions_read(reader, state);
 }
 
 enum err cm_state_restore(struct slice bytes, const struct uuid *cluster, uint64_t index,
@@ -749,7 +757,7 @@ enum err cm_state_restore(struct slice bytes, const struct uuid *cluster, uint64
     struct cm_reader reader;
     cm_reader_init(&reader, bytes);
     uint8_t format = cm_read_u8(&reader);
-    if (format == 0 || format > SNAPSHOT_RETIRED)
+    if (format == 0 || format > SNAPSHOT_DELETIONS)
         return reader.failed ? ERR_CORRUPT : ERR_UNSUPPORTED;
     struct uuid stored = cm_read_uuid(&reader);
     if (reader.failed)

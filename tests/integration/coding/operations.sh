@@ -225,8 +225,18 @@ case_rescue() {
     must cp -r catena:data-recovered "$work/recovered"
     diff -r "$work/missed" "$work/recovered" || complain "the recovered objects differ"
     must admin discard all --yes
+    say "the fragments of the lost objects go only on an order of their own"
+    eventually "their space is shown" lost_fragments_are '.[0].bytes > 0'
+    "$catena" admin discard 0 --fragments && complain "fragments were discarded without --yes"
+    lost_fragments_are '.[0].discarded == false' || complain "the order was given without --yes"
+    must admin discard 0 --fragments --yes
+    eventually "they are gone" lost_fragments_are 'length == 0'
     settled 2
     read_without 1 2
+}
+
+lost_fragments_are() { # CONDITION
+    "$catena" admin set-aside --json | jq -e ".lost_fragments | $1"
 }
 
 is_somewhere() { # FILE

@@ -389,7 +389,7 @@ START_TEST(a_removed_holder_hands_back_a_stripe_that_the_rebuild_skipped)
     group_start(1);
     group_wait(2);
     ck_assert_uint_eq(group_intact(1, 0), 0);
-    expect_complete(GROUP_RUN);
+    expect_complete(2 * GROUP_RUN); /* that no holder has a stripe does not prove it dead */
     group_end();
 }
 END_TEST

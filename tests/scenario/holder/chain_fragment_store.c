@@ -205,6 +205,25 @@ START_TEST(a_dead_stripe_that_one_holder_rebuilds_leaves_all_that_missed_its_del
 }
 END_TEST
 
+START_TEST(a_hint_is_repeated_until_every_sibling_has_confirmed_it)
+{
+    group_begin(GROUP_RUN + GROUP_RUN);
+    ck_assert_uint_eq(group_delete(0, 0, 1), ERR_OK);
+    group.is_lost[WIRE_FATE][2] = true;
+    tell(1, (struct cn_event){.kind = CN_EVENT_FRAGMENTS_SCRUBBED});
+    group_wait(10);
+    ck_assert_uint_eq(group_counts(2).stored, GROUP_RUN + GROUP_RUN);
+    group.is_lost[WIRE_FATE][2] = false;
+    group_wait(10);
+    for (uint32_t node = 1; node <= GROUP_WIDTH; node++)
+        ck_assert(group_counts(node).stored == GROUP_RUN && group_counts(node).unconfirmed == 0);
+    unsigned sent = group.sent[WIRE_FATE];
+    group_wait(5);
+    ck_assert_uint_eq(group.sent[WIRE_FATE], sent);
+    group_end();
+}
+END_TEST
+
 START_TEST(a_sibling_alone_cannot_have_a_stripe_deleted)
 {
     group_begin(GROUP_RUN);
@@ -387,6 +406,7 @@ SUITE_MAIN("chain_fragment_store", an_acknowledged_fragment_survives_a_power_los
            a_late_answer_does_not_confirm_a_later_put,
            a_group_at_rest_is_silent_and_a_restart_lists_no_names,
            a_dead_stripe_that_one_holder_rebuilds_leaves_all_that_missed_its_deletion,
+           a_hint_is_repeated_until_every_sibling_has_confirmed_it,
            a_sibling_alone_cannot_have_a_stripe_deleted, a_rolled_back_disk_gets_what_it_missed,
            a_scrub_finds_records_that_vanished,
            a_scrub_finds_a_record_that_vanished_behind_a_running_audit,

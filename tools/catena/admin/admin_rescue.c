@@ -5,6 +5,7 @@
 #include <poll.h>
 
 #include "tools/catena/admin/copies_view.h"
+#include "tools/catena/admin/lost_fragments.h"
 #include "tools/catena/common/name.h"
 
 enum { LOOK_MS = 200 };
@@ -41,7 +42,9 @@ static enum cli_exit get_chosen(struct cli *cli, struct catena_copies *ret_copie
     return CLI_OK;
 }
 
-static void print_copies(const struct cli *cli, const struct catena_copies *copies, bool has_others)
+/* `lost` may be NULL. */
+static void print_copies(const struct cli *cli, const struct catena_copies *copies, bool has_others,
+                         const struct lost_fragments *lost)
 {
     if (cli->is_json) {
         struct json json;
@@ -50,6 +53,8 @@ static void print_copies(const struct cli *cli, const struct catena_copies *copi
         for (size_t i = 0; i < copies->count; i++)
             copies_json_copy(&json, &copies->items[i]);
         json_end(&json);
+        if (lost != NULL)
+            lost_fragments_json(&json, lost);
         copies_json_silent(&json, copies);
         json_finish(&json);
         return;
@@ -61,6 +66,8 @@ static void print_copies(const struct cli *cli, const struct catena_copies *copi
     for (size_t i = 0; i < copies->count; i++)
         copies_print_line(&copies->items[i], false);
     (void)fflush(stdout);
+    if (lost != NULL)
+        lost_fragments_note(cli, lost);
     copies_note_silent(cli, copies);
 }
 
@@ -71,9 +78,13 @@ enum cli_exit admin_set_aside_run(struct cli *cli)
     enum cli_exit exit = get_chosen(cli, &copies, &has_others);
     if (exit != CLI_OK)
         return exit;
-    print_copies(cli, &copies, has_others);
+    struct lost_fragments lost;
+    exit = lost_fragments_get(cli, &lost);
+    if (exit == CLI_OK)
+        print_copies(cli, &copies, has_others, &lost);
+    lost_fragments_release(&lost);
     catena_copies_release(&copies);
-    return CLI_OK;
+    return exit;
 }
 
 static bool is_ready(const struct catena_copy *copy)
@@ -302,6 +313,8 @@ enum cli_exit admin_discard_run(struct cli *cli)
     bool has_others = false;
     if (cli->operand_count < 2)
         return cli_error(cli, CLI_USAGE, "admin discard: name a chain, several (0,4,17), or all");
+    if (cli_value(cli, "fragments") != NULL)
+        return lost_fragments_discard_run(cli);
     bool is_dry_run = cli_value(cli, "dry-run") != NULL;
     bool is_meant = cli_value(cli, "yes") != NULL && !is_dry_run;
     enum cli_exit exit =
@@ -311,7 +324,7 @@ enum cli_exit admin_discard_run(struct cli *cli)
     if (is_meant)
         exit = discard_copies(cli, &copies);
     if (!cli->is_quiet)
-        print_copies(cli, &copies, has_others);
+        print_copies(cli, &copies, has_others, NULL);
     if (!is_meant && !is_dry_run)
         exit =
             cli_error(cli, CLI_USAGE, "admin discard deletes these copies permanently; add --yes");

@@ -67,6 +67,8 @@ static const struct cli_option options[] = {
     {"suffix", 0, "TEXT",
      "recover, discard: lost objects of BUCKET go to BUCKET + TEXT (default -recovered)"},
     {"force", 0, NULL, "discard: also delete copies that are corrupt or were not recovered"},
+    {"fragments", 0, NULL,
+     "discard: delete no copies, but the erasure-coded fragments of what the restart lost"},
     {"policy", 0, "FILE", "key create, key set: the key's policy (- = standard input), or none"},
     {"expires", 0, "TIME",
      "key create, key set: a duration (90d), a date (2030-01-31), now or never"},
@@ -589,6 +591,7 @@ const struct cli_command command_admin = {
         "  set-aside [CHAIN [NODE]]           list what returning replicas have set aside\n"
         "  recover [CHAIN [NODE]]             write those objects to BUCKET-recovered\n"
         "  discard CHAIN [NODE] --yes         delete set-aside copies that were recovered\n"
+        "  discard CHAIN --fragments --yes    then delete the fragments of their coded objects\n"
         "  split-chains [--wait]              double the number of chains, to spread data over "
         "more nodes\n"
         "  scrub [NODE] [--wait]              verify all data on the nodes, and repair corruption\n"

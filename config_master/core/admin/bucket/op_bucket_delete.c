@@ -9,6 +9,7 @@
 #include "config_master/core/leader/context.h"
 #include "config_master/core/leader/effects.h"
 #include "config_master/core/state/apply_context.h"
+#include "config_master/core/state/deletions.h"
 
 enum { REVERT_AFTER_US = 30000000 };
 
@@ -315,6 +316,9 @@ void cm_apply_bucket_finish(struct cm_apply *apply, const struct cm_item *item,
                          "a chain has changed its head meanwhile; try again");
         return;
     }
+    cm_deletion_add(apply->state, (struct wire_deletion){.kind = WIRE_DELETED_BUCKET,
+                                                         .id = bucket->id,
+                                                         .version = apply->index});
     cm_state_remove_bucket(apply->state, bucket, apply->index);
     if (!cm_state_needs_time(apply->state))
         apply->state->time_ms = 0;

@@ -113,6 +113,9 @@ struct world {
     struct wire_snapshot_gap snapshot_gap; /* all zero: there is none (R91) */
     const struct wire_group *groups;       /* the test owns them */
     uint32_t groups_count;
+    struct wire_first_ids first_ids;       /* all zero: absence from the map deletes (R149) */
+    const struct wire_deletion *deletions; /* the test owns them */
+    uint32_t deletions_count;
     struct wire_coding_policy coding;      /* of the bucket */
     struct wire_bucket_info second_bucket; /* all zero: there is none */
     bool are_leases_off;

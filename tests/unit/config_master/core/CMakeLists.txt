@@ -5,6 +5,7 @@ foreach(test beat bucket_snapshots command cut_links damage disks durability fea
   catena_unit_test(cm_${test} LIBS catena_test_master)
 endforeach()
 catena_unit_test(cm_rescue LIBS catena_test_master)
+catena_unit_test(cm_deletions LIBS catena_test_master)
 catena_unit_test(cm_load LIBS catena_test_master)
 add_subdirectory(admin)
 add_subdirectory(coding)

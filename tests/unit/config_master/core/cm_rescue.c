@@ -44,6 +44,50 @@ static void restart_from_3(void)
     ck_assert_uint_eq(world_row(&world, 0)->restarts_count, 1);
 }
 
+static void report_lost_fragments(const struct world_node *node, struct wire_heartbeat *beat)
+{
+    static const struct wire_lost_fragments lost[] = {{.bytes = 1000}, {.chain = 7, .bytes = 1}};
+    static const struct wire_coding_report report = {.lost_fragments = lost,
+                                                     .lost_fragments_count = 2};
+    (void)node;
+    beat->coding = &report;
+    beat->coding_count = 1;
+}
+
+static enum err discard_history(uint64_t conn, uint64_t chain, uint64_t epoch)
+{
+    world_admin(&world, conn, WIRE_ADMIN_HISTORY_DISCARD, chain, epoch, "", 0);
+    return world_reply_err(&world);
+}
+
+static struct wire_lost_fragments listed_fragments(uint64_t conn)
+{
+    world_admin(&world, conn, WIRE_ADMIN_STATUS, 0, 0, "", 0);
+    ck_assert_uint_eq(world.last_reply.u.admin_reply.lost_fragments_count, 1);
+    return world.last_reply.u.admin_reply.lost_fragments[0];
+}
+
+START_TEST(a_lost_history_is_discarded_by_a_record_that_names_its_restart)
+{
+    lose_the_chain();
+    uint64_t conn = world_connect(&world, WIRE_ROLE_CLIENT, 0, 0);
+    ck_assert_int_eq(discard_history(conn, 0, 0), ERR_NOT_FOUND);
+    restart_from_3();
+    world.on_beat = report_lost_fragments;
+    world_run(&world, 200000);
+    struct wire_lost_fragments lost = listed_fragments(conn);
+    ck_assert(lost.bytes == 3000 && !lost.is_discarded);
+    ck_assert_int_eq(discard_history(conn, UINT64_C(1) << 32, lost.epoch), ERR_NOT_FOUND);
+    ck_assert_int_eq(discard_history(conn, 0, lost.epoch - 1), ERR_CONDITION);
+    ck_assert_uint_eq(cm_core_state(world.core)->deletions.count, 0);
+    ck_assert_int_eq(discard_history(conn, 0, lost.epoch), ERR_OK);
+    ck_assert_int_eq(discard_history(conn, 0, lost.epoch), ERR_OK);
+    ck_assert_uint_eq(cm_core_state(world.core)->deletions.count, 1);
+    ck_assert(listed_fragments(conn).is_discarded);
+    world_release(&world);
+}
+END_TEST
+
 START_TEST(later_rows_a_snapshot_and_a_new_leader_keep_the_position_of_the_restart)
 {
     lose_the_chain();
@@ -226,6 +270,7 @@ SUITE_MAIN("cm_rescue",
            a_stale_replica_waits_until_a_restarted_head_has_said_what_it_lacks,
            a_node_that_cannot_set_its_copy_aside_makes_way_for_another_joiner,
            later_rows_a_snapshot_and_a_new_leader_keep_the_position_of_the_restart,
+           a_lost_history_is_discarded_by_a_record_that_names_its_restart,
            a_restart_waits_until_the_node_has_reported_its_position,
            a_corrupt_copy_vouches_for_no_position,
            a_chain_with_living_replicas_is_restarted_only_if_all_of_them_lack_records,

@@ -642,6 +642,9 @@ START_TEST(snapshots_and_locks_are_the_newest_known_and_holds_are_called_off)
     ck_assert(cm_snapshot_is_locked(state, snapshot_in(state, "one", "locked")));
     ck_assert_uint_eq(state->snapshots.live_count, 3);
     ck_assert_uint_eq(state->snapshots.hold_count, 0);
+    ck_assert_uint_eq(state->deletions.count, 2); /* "deleted" and "held" */
+    ck_assert_uint_eq(state->deletions.first_ids.index,
+                      cm_core_state(world.core)->deletions.first_ids.index);
     uint64_t known = cm_core_state(world.core)->version;
     ck_assert(!cm_snapshot_is_in_gap(state, known) && cm_snapshot_is_in_gap(state, known + 1));
     struct cm_schedules schedules;

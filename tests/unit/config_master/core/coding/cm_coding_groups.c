@@ -1,5 +1,6 @@
 /* What the leader does with coding groups when holders fail, return, join and leave (R111-R114). */
 #include "base/prng.h"
+#include "config_master/core/state/deletions.h"
 #include "tests/unit/base/suite.h"
 #include "tests/unit/config_master/core/coding/holders.h"
 
@@ -304,6 +305,8 @@ START_TEST(a_group_is_retired_only_when_chains_and_holders_have_nothing_in_it)
     fill(0);
     ck_assert(groups()->live_count == 0 && status()->coding_count == 0);
     ck_assert_int_eq(holders[3].map[0].state, WIRE_GROUP_RETIRED);
+    ck_assert_ptr_nonnull(
+        cm_deletion_find(cm_core_state(world.core), WIRE_DELETED_GROUP, holders[3].map[0].id));
     ck_assert_int_eq(set_coding("data", "4+2"), ERR_OK);
     run_s(1);
     ck_assert(open_groups() == 16 && groups()->count == 32);

@@ -1,0 +1,1 @@
+catena_unit_test(chain_deletions LIBS catena_chain_coding)

@@ -1,0 +1,108 @@
+#include "tools/catena/admin/lost_fragments.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+
+#include "tools/catena/admin/copies_view.h"
+
+enum cli_exit lost_fragments_get(struct cli *cli, struct lost_fragments *ret_lost)
+{
+    const char *list = NULL;
+    uint32_t node = 0;
+    size_t count = 0;
+    *ret_lost = (struct lost_fragments){0};
+    enum cli_exit exit = copies_operands(cli, &list, &node);
+    if (exit != CLI_OK)
+        return exit;
+    enum catena_status status =
+        catena_admin_lost_fragments_list(cli->client, &ret_lost->items, &count);
+    if (status != CATENA_OK)
+        return cli_status_error(cli, status, NULL, "admin %s", cli->operands[0]);
+    for (size_t i = 0; i < count; i++)
+        if (chain_list_has(list, ret_lost->items[i].chain))
+            ret_lost->items[ret_lost->count++] = ret_lost->items[i];
+    return CLI_OK;
+}
+
+void lost_fragments_release(struct lost_fragments *lost)
+{
+    free(lost->items);
+    *lost = (struct lost_fragments){0};
+}
+
+void lost_fragments_json(struct json *json, const struct lost_fragments *lost)
+{
+    json_array(json, "lost_fragments");
+    for (size_t i = 0; i < lost->count; i++) {
+        json_object(json, NULL);
+        json_number(json, "chain", lost->items[i].chain);
+        json_number(json, "bytes", lost->items[i].bytes);
+        json_bool(json, "discarded", lost->items[i].is_discarded);
+        json_end(json);
+    }
+    json_end(json);
+}
+
+void lost_fragments_note(const struct cli *cli, const struct lost_fragments *lost)
+{
+    for (size_t i = 0; i < lost->count; i++) {
+        const struct catena_lost_fragments *item = &lost->items[i];
+        char size[SHOW_SIZE];
+        cli_note(cli, "chain %" PRIu32 ": fragments of objects that its restart lost take %s; %s",
+                 item->chain, show_bytes(item->bytes, size),
+                 item->is_discarded
+                     ? "they go when all nodes are up and no copy is left to recover"
+                     : "if no disk of the chain can return, run catena admin discard CHAIN "
+                       "--fragments --yes");
+    }
+}
+
+static enum cli_exit discard(struct cli *cli, struct lost_fragments *lost)
+{
+    for (size_t i = 0; i < lost->count; i++) {
+        struct catena_lost_fragments *item = &lost->items[i];
+        enum catena_status status = catena_admin_lost_fragments_discard(cli->client, item);
+        if (status != CATENA_OK)
+            return cli_status_error(cli, status, NULL, "admin discard: chain %" PRIu32,
+                                    item->chain);
+        item->is_discarded = true;
+        cli_done(cli, "fragments were discarded");
+    }
+    return CLI_OK;
+}
+
+static void print(const struct cli *cli, const struct lost_fragments *lost)
+{
+    if (cli->is_json) {
+        struct json json;
+        json_begin(&json, stdout);
+        lost_fragments_json(&json, lost);
+        json_finish(&json);
+    } else if (lost->count == 0) {
+        cli_note(cli, "no holder has reported fragments that a restart of such a chain lost");
+    } else {
+        lost_fragments_note(cli, lost);
+    }
+}
+
+enum cli_exit lost_fragments_discard_run(struct cli *cli)
+{
+    if (cli->operand_count > 2)
+        return cli_error(cli, CLI_USAGE,
+                         "admin discard: --fragments concerns all nodes; name only the chains");
+    bool is_dry_run = cli_value(cli, "dry-run") != NULL;
+    bool is_meant = cli_value(cli, "yes") != NULL && !is_dry_run;
+    struct lost_fragments lost = {0};
+    enum cli_exit exit = cli_open(cli);
+    if (exit == CLI_OK)
+        exit = lost_fragments_get(cli, &lost);
+    if (exit == CLI_OK && is_meant)
+        exit = discard(cli, &lost);
+    if (exit == CLI_OK && !cli->is_quiet)
+        print(cli, &lost);
+    if (exit == CLI_OK && !is_meant && !is_dry_run)
+        exit = cli_error(cli, CLI_USAGE,
+                         "admin discard deletes these fragments permanently; add --yes");
+    lost_fragments_release(&lost);
+    return exit;
+}
