@@ -16,6 +16,7 @@
 #include "chainnode/core/reports/map_ack.h"
 #include "chainnode/core/reports/obedience.h"
 #include "chainnode/core/reports/quota_told.h"
+#include "chainnode/core/rescue/recv_rescue.h"
 #include "chainnode/core/resync/old_copy.h"
 #include "chainnode/core/resync/sync_pace.h"
 #include "chainnode/core/snapshot/cut.h"
@@ -104,6 +105,7 @@ void cn_recv_beat_reply(struct cn_core *core, const struct wire_beat_reply *repl
         take_lease(core, reply, PLANTED(R30_FROM_RECEIPT) ? core->now_us : sent_us);
     cn_orders_heard(core, reply);
     cn_old_copy_ordered(core, reply);
+    cn_discards_ordered(core);
     if (reply->lease && sent_us >= core->clock_us) {
         core->time_ms = reply->time_ms;
         core->running_ms = reply->running_ms > reply->time_ms ? reply->running_ms : reply->time_ms;
@@ -176,6 +178,7 @@ static void send_heartbeat(struct cn_core *core)
     cn_jobs_report(core, &beat);
     cn_old_copies_tell(core, &beat);
     beat.set_aside = cn_set_aside_summary(core);
+    cn_discards_report(core, &beat);
     cn_quotas_tell(core, &beat);
     cn_cuts_report(core, &beat);
     cn_catalog_report(core, &beat);

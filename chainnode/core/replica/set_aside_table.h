@@ -12,6 +12,11 @@ struct cn_set_aside {
     uint32_t splits;       /* of its chain when it was set aside */
     bool is_dirty;         /* an operator's order has changed it */
     bool is_undeletable;   /* discarded, but some of its records can be neither read nor deleted */
+    struct {               /* an operator's DISCARD that waits for the masters' order (R147) */
+        uint64_t conn;
+        uint64_t request;
+        uint64_t until_us; /* 0: there is none */
+    } discard;
 };
 
 enum err cn_set_aside_load(struct cn_core *core);

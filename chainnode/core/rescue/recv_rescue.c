@@ -1,6 +1,7 @@
 #include "chainnode/core/rescue/recv_rescue.h"
 
 #include "base/bytes.h"
+#include "base/features.h"
 #include "chainnode/core/format/chunk_record.h"
 #include "chainnode/core/format/disk_chains.h"
 #include "chainnode/core/format/rows_codec.h"
@@ -10,6 +11,7 @@
 #include "chainnode/core/integrity/lost_records.h"
 #include "chainnode/core/read/stub_answer.h"
 #include "chainnode/core/replica/lineage.h"
+#include "chainnode/core/replica/orders.h"
 #include "chainnode/core/replica/refuse.h"
 #include "chainnode/core/replica/set_aside_table.h"
 #include "chainnode/core/rescue/rescue_steps.h"
@@ -20,7 +22,7 @@
 #include "chainnode/core/types/spaces.h"
 #include "wire/version_id.h"
 
-enum { COUNT_KEY_BYTES = 14 };
+enum { COUNT_KEY_BYTES = 14, DISCARD_WAIT_US = 10000000 };
 
 static struct wire_message *answer(struct cn_core *core, const struct cn_event *event)
 {
@@ -272,7 +274,7 @@ static bool has_object_lock(const struct cn_core *core)
 }
 
 /* The answer does not wait for the disk: after a crash the copy is only undecided again. */
-static void set_state(struct cn_core *core, const struct cn_event *event,
+static void set_state(struct cn_core *core, uint64_t conn, uint64_t request,
                       struct cn_set_aside *aside, enum wire_copy_state state)
 {
     aside->copy.state = (uint8_t)state;
@@ -280,7 +282,62 @@ static void set_state(struct cn_core *core, const struct cn_event *event,
     core->rescue.has_dirty = true;
     core->rescue.is_look_due = true;
     core->is_beat_wanted = true;
-    (void)answer(core, event);
+    cn_reply(core, conn, WIRE_RESCUED)->u.rescued.request = request;
+}
+
+static struct wire_retired name_of(const struct cn_set_aside *aside)
+{
+    return (struct wire_retired){WIRE_RETIRED_SET_ASIDE, aside->copy.chain, aside->copy.number,
+                                 aside->copy.restart.epoch};
+}
+
+static void end_discard(struct cn_core *core, struct cn_set_aside *aside, const char *text)
+{
+    cn_refuse(core, aside->discard.conn, aside->discard.request, ERR_BUSY, NULL, text);
+    aside->discard.until_us = 0;
+}
+
+static void await_order(struct cn_core *core, const struct cn_event *event,
+                        struct cn_set_aside *aside)
+{
+    if (aside->discard.until_us != 0)
+        end_discard(core, aside, "another request is discarding the copy");
+    aside->discard.conn = event->conn;
+    aside->discard.request = event->message->u.rescue.request;
+    aside->discard.until_us = core->now_us + DISCARD_WAIT_US;
+    core->is_beat_wanted = true;
+}
+
+void cn_discards_report(struct cn_core *core, struct wire_heartbeat *beat)
+{
+    struct map *copies = &core->rescue.set_aside;
+    if (copies->count == 0)
+        return;
+    struct wire_retired *names = cn_arena_alloc(core, copies->count * sizeof *names);
+    size_t cursor = 0;
+    for (struct cn_set_aside *aside; (aside = map_next(copies, &cursor, NULL)) != NULL;) {
+        if (aside->discard.until_us != 0 && core->now_us >= aside->discard.until_us)
+            end_discard(core, aside,
+                        "the masters have not confirmed the order, so the copy stays; see catena "
+                        "status, and try again");
+        if ((aside->discard.until_us != 0 || aside->copy.state == WIRE_COPY_DISCARDING) &&
+            beat->given_up_count < WIRE_ORDERS_MAX)
+            names[beat->given_up_count++] = name_of(aside);
+    }
+    beat->given_up = names;
+}
+
+void cn_discards_ordered(struct cn_core *core)
+{
+    size_t cursor = 0;
+    struct cn_set_aside *aside;
+    while ((aside = map_next(&core->rescue.set_aside, &cursor, NULL)) != NULL) {
+        const struct wire_retired name = name_of(aside);
+        if (aside->discard.until_us == 0 || !cn_is_ordered(core, &name))
+            continue;
+        aside->discard.until_us = 0;
+        set_state(core, aside->discard.conn, aside->discard.request, aside, WIRE_COPY_DISCARDING);
+    }
 }
 
 static void take_order(struct cn_core *core, const struct cn_event *event,
@@ -291,14 +348,16 @@ static void take_order(struct cn_core *core, const struct cn_event *event,
     if (ask->step == WIRE_RESCUE_RECOVERED && is_unreadable)
         refuse(core, event, ERR_CORRUPT, "some records of the copy cannot be read");
     else if (ask->step == WIRE_RESCUE_RECOVERED)
-        set_state(core, event, aside, WIRE_COPY_RECOVERED);
+        set_state(core, event->conn, ask->request, aside, WIRE_COPY_RECOVERED);
     else if (is_unreadable && has_object_lock(core))
         refuse(core, event, ERR_PROTECTED,
                "some records of the copy cannot be read, and they may be locked versions");
     else if (ask->locked != aside->copy.locked)
         refuse(core, event, ERR_PROTECTED, "the copy has locked versions that were not recovered");
+    else if (core->stored_level >= FEATURES_RETIRED)
+        await_order(core, event, aside);
     else
-        set_state(core, event, aside, WIRE_COPY_DISCARDING);
+        set_state(core, event->conn, ask->request, aside, WIRE_COPY_DISCARDING);
 }
 
 void cn_recv_rescue(struct cn_core *core, const struct cn_event *event)

@@ -5,5 +5,10 @@
 #include "chainnode/core/types/cn_internal.h"
 
 void cn_recv_rescue(struct cn_core *core, const struct cn_event *event);
+/* Names the copies that an operator has given up, and refuses a DISCARD that has waited too long.
+ */
+void cn_discards_report(struct cn_core *core, struct wire_heartbeat *beat);
+/* After each reply of the masters: begins the discards that they have ordered. */
+void cn_discards_ordered(struct cn_core *core);
 
 #endif

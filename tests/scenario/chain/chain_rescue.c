@@ -118,6 +118,8 @@ static const struct wire_message *ask(uint32_t node, struct wire_rescue request)
     struct wire_message message = {.type = WIRE_RESCUE, .u.rescue = request};
     uint64_t id = message.u.rescue.request = ++world->next_request;
     world_client(world, node, 1, &message);
+    if (request.step == WIRE_RESCUE_DISCARD)
+        world_await_reply(world, id, 200000);
     ck_assert_ptr_nonnull(world_reply(world, id));
     return world_reply(world, id);
 }

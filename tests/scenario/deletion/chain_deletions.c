@@ -231,6 +231,25 @@ START_TEST(a_lost_history_goes_on_an_order_once_no_copy_needs_it)
 }
 END_TEST
 
+START_TEST(a_set_aside_copy_goes_only_on_the_order_of_the_masters)
+{
+    lose_a_history();
+    world_restart(world, 1);
+    push_and_wait(2);
+    struct wire_rescue discard = aside_order(aside_listed(), WIRE_RESCUE_DISCARD);
+    world->are_orders_off = true;
+    uint64_t request = aside_ask(discard);
+    world_await_reply(world, request, 11 * SECOND_US);
+    assert_refused(world, request, ERR_BUSY);
+    world->are_orders_off = false;
+    world_advance(world, SECOND_US);
+    ck_assert_uint_gt(world_rows(world, 1, CN_FAMILY_OBJECTS, discard.number), 0);
+    expect_reply(aside_ask(discard), WIRE_RESCUED);
+    world_advance(world, SECOND_US);
+    ck_assert_uint_eq(world_rows(world, 1, CN_FAMILY_OBJECTS, discard.number), 0);
+}
+END_TEST
+
 START_TEST(an_order_does_not_cover_a_later_restart)
 {
     uint64_t epoch = lose_a_history();
@@ -256,6 +275,7 @@ int main(void)
         a_node_has_obeyed_when_nothing_on_it_needs_the_records,
         holders_report_the_space_of_a_lost_history_also_after_a_restart,
         a_lost_history_goes_on_an_order_once_no_copy_needs_it,
+        a_set_aside_copy_goes_only_on_the_order_of_the_masters,
         an_order_does_not_cover_a_later_restart,
     };
     return fixture_run("chain_deletions", tests, ARRAY_COUNT(tests), set_up);

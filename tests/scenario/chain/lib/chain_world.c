@@ -200,7 +200,8 @@ static void take_report(struct world *world, struct world_node *node,
         row->is_damaged = (report->flags & WIRE_REPORT_DAMAGED) != 0;
 }
 
-/* From FEATURES_RETIRED on, orders release the former holders of a group that a test calls whole. */
+/* From FEATURES_RETIRED on, orders release the former holders of a group that a test calls whole.
+ */
 static uint32_t order_slots(const struct world *world, uint32_t node, struct wire_retired *orders)
 {
     uint32_t count = 0;
@@ -257,6 +258,8 @@ static void heartbeat(struct world *world, struct world_node *node,
         .orders = orders,
         .orders_count = order_slots(world, node->id, orders),
     };
+    for (uint32_t i = 0; i < beat->given_up_count && !world->are_orders_off; i++)
+        orders[reply.u.beat_reply.orders_count++] = beat->given_up[i];
     if (!world->are_leases_off)
         node->lease_until_us = world->now_us + world->lease_us;
     struct cn_event event = {.kind = CN_EVENT_RECEIVE_MASTER, .message = &reply};

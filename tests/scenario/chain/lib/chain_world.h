@@ -130,7 +130,7 @@ struct world {
     uint32_t scan_work;         /* of the nodes that start from now on (struct cn_options) */
     uint64_t key_log_bytes_max; /* for nodes that start from now on; 0: the default */
     bool are_resyncs_full;      /* as if no key log reached back far enough (R65) */
-    bool are_orders_off; /* no former holder is released, whatever the map says (R147) */
+    bool are_orders_off;        /* no slot or set-aside copy is ordered to be deleted (R147) */
     bool gives_up_old; /* the master needs no copy of a chain that its node has left (R44) */
 
     struct world_message *queue;
@@ -221,6 +221,8 @@ uint64_t world_list(struct world *world, uint32_t node, const char *prefix, cons
 void world_client(struct world *world, uint32_t node, uint64_t conn, struct wire_message *message);
 /* The reply to a request, or NULL. */
 const struct wire_message *world_reply(const struct world *world, uint64_t request);
+/* Lets time pass until there is one, for at most `us`. */
+void world_await_reply(struct world *world, uint64_t request, uint64_t us);
 void world_forget_replies(struct world *world);
 
 struct cn_chain_view world_view(const struct world *world, uint32_t node, uint32_t chain);

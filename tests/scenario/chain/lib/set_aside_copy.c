@@ -42,6 +42,8 @@ uint64_t aside_ask(struct wire_rescue request)
 {
     request.request = ++world->next_request;
     world_client(world, 1, 1, &(struct wire_message){.type = WIRE_RESCUE, .u.rescue = request});
+    if (request.step == WIRE_RESCUE_DISCARD)
+        world_await_reply(world, request.request, 200000);
     return request.request;
 }
 

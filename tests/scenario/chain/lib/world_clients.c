@@ -101,6 +101,12 @@ uint64_t world_abort(struct world *world, uint32_t chain, const char *key, uint6
     return world->next_request;
 }
 
+void world_await_reply(struct world *world, uint64_t request, uint64_t us)
+{
+    for (uint64_t waited = 0; waited < us && world_reply(world, request) == NULL; waited += 1000)
+        world_advance(world, 1000);
+}
+
 const struct wire_message *world_reply(const struct world *world, uint64_t request)
 {
     for (size_t i = 0; i < world->replies_count; i++)
