@@ -99,7 +99,7 @@ static void add_masters(struct obituary *obituary, const struct node_settings *s
 }
 
 bool obituary_send(const struct node_settings *settings, const struct worker_report *report,
-                   uint64_t timeout_us)
+                   bool is_clean_stop, uint64_t timeout_us)
 {
     struct transport_options options = {
         .hello =
@@ -132,6 +132,7 @@ bool obituary_send(const struct node_settings *settings, const struct worker_rep
     obituary.message.u.obituary.request = 1;
     obituary.message.u.obituary.node = settings->own.id;
     obituary.message.u.obituary.incarnation = report->incarnation;
+    obituary.message.u.obituary.is_clean_stop = is_clean_stop;
     obituary.transport = transport_new(&options);
     obituary.links = links_new(obituary.transport, &links);
     add_masters(&obituary, settings, &report->cluster);

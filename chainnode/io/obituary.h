@@ -22,6 +22,6 @@ struct worker_report {
  * follower's word does not tell that the leader knows. True if at least one confirmed. Only legal
  * once the process is dead: waitpid returned it. Starts the transport's threads. */
 bool obituary_send(const struct node_settings *settings, const struct worker_report *report,
-                   uint64_t timeout_us);
+                   bool is_clean_stop, uint64_t timeout_us);
 
 #endif

@@ -79,7 +79,9 @@ static int supervise(const struct node_settings *settings, pid_t worker, int rep
     struct worker_report report;
     /* The pipe does not block; no report: the worker died before a master had taken it. */
     if (read(report_fd, &report, sizeof report) == (ssize_t)sizeof report) {
-        bool confirmed = obituary_send(settings, &report, OBITUARY_TIMEOUT_US);
+        /* A worker ends with 0 only if it was told to stop, and nothing has failed. */
+        bool is_clean_stop = exit_status(wait_status) == 0;
+        bool confirmed = obituary_send(settings, &report, is_clean_stop, OBITUARY_TIMEOUT_US);
         log_info("obituary", "incarnation=%llu confirmed=%s",
                  (unsigned long long)report.incarnation, confirmed ? "true" : "false");
     }

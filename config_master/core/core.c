@@ -296,6 +296,8 @@ static void on_node(void *context, uint32_t id, bool is_registered)
     if (node == NULL) {
         cm_patience_removed(core, id);
         cm_detector_removed(core, id);
+    } else {
+        cm_patience_node_changed(core, node);
     }
     if (!core->is_leader)
         return; /* the story is told once, and not again when the log is read at a start */
@@ -341,6 +343,19 @@ static void on_maintenance(void *context, uint32_t id)
         return;
     TRACE(&core->options.trace, "node-maintenance node=%u seconds=%u", id,
           cm_state_node(core->state, id)->maintenance_s);
+    core->short_due = true;
+}
+
+static void on_return(void *context, uint32_t id)
+{
+    static const char *const verdicts[] = {[CM_RETURN_WITH_HOST] = "host-left",
+                                           [CM_RETURN_AFTER_STOP] = "stopped",
+                                           [CM_RETURN_GIVEN_UP] = "given-up"};
+    struct cm_core *core = context;
+    if (!core->is_leader)
+        return;
+    TRACE(&core->options.trace, "node-expected node=%u verdict=%s", id,
+          verdicts[cm_state_node(core->state, id)->expected]);
     core->short_due = true;
 }
 
@@ -469,6 +484,7 @@ static void on_apply(struct cm_core *core, const struct cm_event *event)
                                          .on_features = on_features,
                                          .on_drain = on_drain,
                                          .on_maintenance = on_maintenance,
+                                         .on_return = on_return,
                                          .on_placement = on_placement,
                                          .on_bucket = on_bucket,
                                          .on_chains = on_chains,

@@ -9,6 +9,7 @@
 
 #define HOUR_US 3600000000ull
 #define REPLACE_AFTER_US 300000000ull
+#define RETURN_WAIT_US 600000000ull
 
 _Static_assert(FEATURES_KNOWN == 10, "the default of --features-max is what this build knows");
 
@@ -361,6 +362,7 @@ void master_settings_cm(const struct master_settings *settings, struct cm_option
         .drift_ppm = settings->drift_ppm,
         .restart_grace_us = settings->restart_grace_us,
         .replace_after_us = REPLACE_AFTER_US,
+        .return_wait_us = RETURN_WAIT_US,
         .readmit_min_us = settings->readmit_min_us,
         .readmit_max_us = settings->readmit_max_us,
         .settle_us = settings->settle_us,

@@ -5,6 +5,7 @@
 #include "config_master/core/coding/checks.h"
 #include "config_master/core/leader/context.h"
 #include "config_master/core/state/apply_context.h"
+#include "config_master/core/state/node_return.h"
 
 enum { MAINTENANCE_MAX_S = 7 * 86400 };
 
@@ -52,6 +53,8 @@ void cm_apply_node_maintenance(struct cm_apply *apply, const struct cm_item *ite
         return;
     }
     node->maintenance_s = item->u.node_maintenance.seconds;
+    if (node->maintenance_s == 0)
+        cm_return_raise(apply, node, CM_RETURN_GIVEN_UP);
     if (apply->observer != NULL && apply->observer->on_maintenance != NULL)
         apply->observer->on_maintenance(apply->observer->context, node->id);
 }

@@ -36,7 +36,7 @@ void cm_coding_reset(struct cm_core *core)
     cm_map_free(&coding->books);
     coding->pass_us = coding->shapes_version = coding->node_proposal = 0;
     coding->proposals = coding->pending = coding->balanced = 0;
-    coding->slots_homeless = coding->slots_undrained = 0;
+    coding->slots_homeless = coding->slots_undrained = coding->slots_without_space = 0;
 }
 
 void cm_coding_free(struct cm_core *core)
@@ -142,13 +142,29 @@ static bool is_rebuilding(const struct cm_coding *coding)
     return false;
 }
 
-/* Returns whether nothing is left to move. */
-static bool balance(struct cm_core *core)
+static bool may_move(const struct cm_core *core)
+{
+    return core->options.settle_us != 0 && cm_moves_are_on(core);
+}
+
+static bool find_returns(struct cm_core *core)
+{
+    bool is_wanted = false;
+    for (uint32_t i = 0; i < core->coding->group_count && may_move(core); i++)
+        is_wanted = cm_slots_find_returns(core, core->coding->by_margin[i]) || is_wanted;
+    return is_wanted;
+}
+
+/* Returns whether nothing is left to move. Slots that go back to a former holder come first: other
+ * moves would give it its share as full copies. */
+static bool balance(struct cm_core *core, bool has_returns)
 {
     struct cm_coding *coding = core->coding;
-    if (core->options.settle_us == 0 || !cm_moves_are_on(core))
+    if (!may_move(core))
         return true;
-    if (core->now_us < core->moves.calm_since_us + core->options.settle_us ||
+    for (uint32_t i = 0; i < coding->group_count && has_returns; i++)
+        (void)try_change(core, coding->by_margin[i], cm_slots_give_back);
+    if (has_returns || core->now_us < core->moves.calm_since_us + core->options.settle_us ||
         is_rebuilding(coding)) {
         coding->balanced = 0;
         return false;
@@ -201,14 +217,16 @@ void cm_coding_tick(struct cm_core *core)
         return;
     coding->pass_us = core->now_us + PASS_PERIOD_US;
     coding->pass_version = state->version;
-    coding->proposals = coding->slots_homeless = coding->slots_undrained = 0;
+    coding->proposals = coding->slots_homeless = coding->slots_undrained =
+        coding->slots_without_space = 0;
     cm_coding_survey(core);
     /* A new leader first has to hear who runs. */
     if (waits_for_start(core) || core->now_us < core->since_us + core->options.lease_us)
         return;
+    bool has_returns = find_returns(core);
     for (uint32_t i = 0; i < coding->group_count; i++)
         (void)try_change(core, coding->by_margin[i], cm_slots_repair);
     for (uint32_t i = 0; i < coding->group_count; i++)
         (void)try_change(core, coding->by_margin[i], cm_group_advance);
-    add_groups(core, balance(core));
+    add_groups(core, balance(core, has_returns));
 }

@@ -96,6 +96,7 @@ struct cm_coding {
     uint32_t balanced;        /* groups in a row that needed no move */
     uint32_t slots_homeless;  /* at the last pass: they need a new holder, and no node can be one */
     uint32_t slots_undrained; /* the same for slots on nodes that are being drained */
+    uint32_t slots_without_space; /* homeless ones that some node could take if it had space */
 };
 
 #endif

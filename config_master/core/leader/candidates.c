@@ -121,15 +121,26 @@ static bool reports_data(const struct cm_core *core, uint32_t chain, const struc
 }
 
 /* A node that has a stale or partial replica needs space only for the difference. */
-static bool lacks_space(struct cm_core *core, uint32_t chain, uint32_t node)
+static bool has_replica(struct cm_core *core, uint32_t chain, const struct cm_live *live)
 {
-    const struct cm_live *live = cm_live(core, node);
-    const struct cm_seen *seen = cm_seen_find(core, chain, node);
-    bool has_replica = live != NULL && live->old_copies > 0 && seen != NULL &&
-                       seen->member.incarnation == live->incarnation &&
-                       (seen->flags & (WIRE_REPORT_HOLDS | WIRE_REPORT_SYNCING)) != 0;
-    return !has_replica && cm_space_chain_bytes(core, chain) >
-                               cm_space_spare_bytes(core, live, CM_SPACE_LEAVE_PERCENT);
+    const struct cm_seen *seen = cm_seen_find(core, chain, live->node);
+    return live->old_copies > 0 && seen != NULL && seen->member.incarnation == live->incarnation &&
+           (seen->flags & (WIRE_REPORT_HOLDS | WIRE_REPORT_SYNCING)) != 0;
+}
+
+static bool lacks_space(struct cm_core *core, uint32_t chain, const struct cm_live *live)
+{
+    return !has_replica(core, chain, live) &&
+           cm_space_chain_bytes(core, chain) >
+               cm_space_spare_bytes(core, live, CM_SPACE_REPAIR_PERCENT);
+}
+
+/* A chain below its write floor refuses puts until it is repaired, so clients gain from giving it
+ * half of their space. */
+static uint32_t repair_percent(const struct plan_row *row)
+{
+    return row->members_count < row->write_floor ? (CM_SPACE_REPAIR_PERCENT + 100) / 2
+                                                 : CM_SPACE_REPAIR_PERCENT;
 }
 
 /* The chain already spans several hosts, and the node is on one of them. */
@@ -144,20 +155,46 @@ static bool adds_no_host(const struct cm_core *core, const struct plan_row *row,
     return shared > 0 && shared < row->members_count;
 }
 
-/* A full disk blocks the puts of all its chains. A repair risks that only for a chain that is in
- * danger, or whose own disks are about as full. Hosts do not fill up to replace a lost host. */
-bool cm_candidates_is_too_small(struct cm_core *core, const struct plan_row *row, uint32_t node)
+static bool is_on_nearly_full_disk(struct cm_core *core, const struct plan_row *row)
 {
-    if (row->members_count < 2 || row->members_count < row->write_floor ||
-        !lacks_space(core, row->chain, node))
-        return false;
-    if (adds_no_host(core, row, node))
-        return true;
     for (uint32_t i = 0; i < row->members_count; i++) {
         const struct cm_live *member = cm_live(core, row->members[i].node);
         if (member != NULL && cm_space_used_percent(member) >= CM_SPACE_WARN_PERCENT)
-            return false;
+            return true;
     }
+    return false;
+}
+
+/* A full disk blocks the puts of all its chains, so a substitute stays within the limit (R157). A
+ * node that takes back its own place only gets what it had before. It may pass the limit for a
+ * chain that is in danger, or whose other disks are about as full. */
+bool cm_candidates_is_too_small(struct cm_core *core, const struct plan_row *row, uint32_t node)
+{
+    const struct cm_live *live = cm_live(core, node);
+    if (!cm_space_is_limited(core, live))
+        return false;
+    if (!cm_patience_misses(core, row->chain, live)) {
+        uint64_t spare = cm_space_spare_bytes(core, live, repair_percent(row));
+        return has_replica(core, row->chain, live) ? spare == 0
+                                                   : spare < cm_space_chain_bytes(core, row->chain);
+    }
+    if (row->members_count < 2 || row->members_count < row->write_floor ||
+        !lacks_space(core, row->chain, live))
+        return false;
+    return adds_no_host(core, row, node) || !is_on_nearly_full_disk(core, row);
+}
+
+/* The chain may be larger than assumed, and must not fill one disk after the other. If its own
+ * disks are nearly full too, the growth of the target was more likely the work of clients. */
+static bool cancels_substitute(struct cm_core *core, const struct plan_row *row,
+                               const struct cm_live *joiner)
+{
+    if (!cm_space_is_overfilled(core, joiner, repair_percent(row)))
+        return false;
+    uint64_t copied = cm_space_copied_bytes(core, row);
+    if (copied > 0)
+        cm_space_assume_bytes(core, row->chain,
+                              is_on_nearly_full_disk(core, row) ? copied : 2 * copied);
     return true;
 }
 
@@ -165,8 +202,13 @@ bool cm_candidates_is_too_small(struct cm_core *core, const struct plan_row *row
  * used up, so that it does not fill one disk after the other. */
 bool cm_candidates_replace_joiner(struct cm_core *core, const struct plan_row *row)
 {
-    if (row->joiner.node == 0 || !cm_space_is_full(core, row->joiner.node) ||
-        row->members_count >= row->replicas || cm_patience(core, row->chain).count > 0)
+    const struct cm_live *joiner = cm_live(core, row->joiner.node);
+    if (joiner == NULL || row->members_count >= row->replicas ||
+        cm_patience(core, row->chain).count > 0)
+        return false;
+    if (!cm_patience_misses(core, row->chain, joiner))
+        return cancels_substitute(core, row, joiner);
+    if (!cm_space_is_full(core, joiner->node))
         return false;
     uint64_t bytes = 2 * cm_space_copied_bytes(core, row);
     if (bytes < cm_space_chain_bytes(core, row->chain))
@@ -176,7 +218,7 @@ bool cm_candidates_replace_joiner(struct cm_core *core, const struct plan_row *r
         const struct cm_live *live = cm_live(core, node->id);
         if (may_join(core, node, live, row) && !cm_row_has_node(row, node->id) &&
             cm_topology_node(core, node).weight > 0 &&
-            cm_space_spare_bytes(core, live, CM_SPACE_LEAVE_PERCENT) > bytes) {
+            cm_space_spare_bytes(core, live, CM_SPACE_REPAIR_PERCENT) > bytes) {
             cm_space_assume_bytes(core, row->chain, bytes);
             return true;
         }
@@ -225,8 +267,7 @@ uint32_t cm_candidates_among(struct cm_core *core, const struct plan_row *row,
             .node = cm_topology_node(core, node),
             .load = live->load,
             .has_data = reports_data(core, row->chain, node),
-            .lacks_space =
-                lacks_space(core, row->chain, node->id) || cm_space_is_full(core, node->id),
+            .lacks_space = lacks_space(core, row->chain, live) || cm_space_is_full(core, node->id),
             .is_busy = live->joins >= core->options.joins_per_node_max,
         };
     }

@@ -18,6 +18,8 @@ void cm_detector_reset(struct cm_core *core)
         /* The obituary is a fact about a process that is gone, whoever leads. */
         struct cm_live kept = {.node = live->node,
                                .obituary = live->obituary,
+                               .stopped = live->stopped,
+                               .down_us = live->down_us,
                                .maintenance_end_us = live->maintenance_end_us};
         const struct cm_node *node = cm_state_node(core->state, live->node);
         *live = kept;
@@ -205,6 +207,7 @@ void cm_detector_obituary(struct cm_core *core, uint64_t conn, const struct wire
     TRACE(&core->options.trace, "obituary node=%u incarnation=%llu", obituary->node,
           (unsigned long long)obituary->incarnation);
     live->obituary = obituary->incarnation;
+    live->stopped = obituary->is_clean_stop ? obituary->incarnation : 0;
     /* A refused connection may have come first: then the removal is decided already and waits for a
      * lease that this proof ends. */
     cm_replan_node(core, obituary->node);

@@ -11,7 +11,9 @@
 #include "config_master/core/leader/space.h"
 #include "config_master/core/leader/split.h"
 #include "config_master/core/leader/topology.h"
+#include "config_master/core/state/retired_table.h"
 #include "placement/placement.h"
+#include "placement/returns.h"
 
 enum { CM_MOVES_AWAY_US = 300000000 }; /* how long rebalancing waits for a node that is away */
 
@@ -168,10 +170,24 @@ static bool is_anybody_away(const struct cm_core *core, uint64_t calm_us)
     for (uint32_t i = 0; i < core->state->node_count; i++) {
         const struct cm_node *node = core->state->nodes[i];
         if (node->weight > 0 && !node->is_draining && !cm_is_alive(core, node->id) &&
-            (calm_us < CM_MOVES_AWAY_US || cm_maintenance_end_us(core, node) > core->now_us))
+            (calm_us < CM_MOVES_AWAY_US || cm_expected_until_us(core, node) > core->now_us))
             return true;
     }
     return false;
+}
+
+/* The node has a stale replica of the chain, and so needs space only for what has changed. After a
+ * cancelled move it may have just a part of it. */
+static bool may_take_back(void *context, uint32_t id, uint32_t chain)
+{
+    struct cm_core *core = context;
+    const struct cm_node *node = cm_state_node(core->state, id);
+    const struct wire_retired name = {.kind = WIRE_RETIRED_REPLICA, .subject = chain};
+    const struct cm_retired_copy *copy =
+        node == NULL ? NULL : cm_retired_find(cm_retired_disk(core->state, node), &name);
+    return copy != NULL && !copy->is_ordered && core->state->chains[chain].leaver == 0 &&
+           core->now_us >= core->books[chain].bytes_least_until_us &&
+           cm_space_spare_bytes(core, cm_live(core, id), CM_SPACE_FILL_PERCENT) > 0;
 }
 
 static void plan_anew(struct cm_core *core, const struct pl_node *nodes, uint32_t nodes_count,
@@ -202,6 +218,14 @@ static void plan_anew(struct cm_core *core, const struct pl_node *nodes, uint32_
     uint32_t count =
         pl_moves(nodes, nodes_count, replicas, chains, members, is_limited ? &space : NULL,
                  moves->plan, CM_MOVES_PLANNED, &moves->left);
+    /* R157: moves that reuse stale replicas replace that plan. The rest is planned after them. */
+    uint32_t returns =
+        !is_calm || core->state->retired_copies.count == 0
+            ? 0
+            : pl_returns(nodes, nodes_count, replicas, chains, members,
+                         (struct pl_stale){may_take_back, core}, moves->plan, CM_MOVES_PLANNED);
+    count = returns > 0 ? returns : count;
+    moves->left = moves->left > returns ? moves->left : returns;
     core->space_digest = cm_space_digest(core);
     mem_free(chain_bytes);
     mem_free(members);
@@ -303,7 +327,7 @@ static void order_some(struct cm_core *core)
         if (is_free && (!cm_row_has_node(&chain->active, step.from) ||
                         cm_row_has_node(&chain->active, step.to)))
             continue; /* done, or overtaken */
-        if (is_free &&
+        if (is_free && !may_take_back(core, step.to, step.chain) &&
             cm_space_chain_bytes(core, step.chain) >
                 cm_space_spare_bytes(core, cm_live(core, step.to), CM_SPACE_FILL_PERCENT))
             continue; /* the target has filled up meanwhile */

@@ -3,12 +3,18 @@
 #include "base/buf.h"
 #include "base/contract.h"
 #include "base/features.h"
+#include "base/planted.h"
 #include "config_master/core/leader/context.h"
 #include "config_master/core/leader/effects.h"
 #include "config_master/core/leader/links.h"
 #include "config_master/core/leader/live.h"
+#include "config_master/core/leader/topology.h"
 #include "config_master/core/state/node_history.h"
+#include "config_master/core/state/retired_table.h"
 #include "placement/placement.h"
+
+/* The nodes of a host that go down within this time have left together. */
+enum { TOGETHER_US = 60000000 };
 
 /* A member of a chain, and when this master saw it leave; 0: it is there. Node 0: it left before
  * this master started. */
@@ -32,10 +38,17 @@ static uint64_t earlier(uint64_t a, uint64_t b)
     return a < b ? a : b;
 }
 
-uint64_t cm_replace_after_us(const struct cm_core *core)
+static uint64_t replace_after_us(const struct cm_core *core)
 {
     uint64_t usual_s = core->options.replace_after_us / 1000000;
     return cm_state_setting(core->state, "replace-after", usual_s) * 1000000;
+}
+
+/* An operator who has set `replace-after` has said how long any absence may last. */
+static uint64_t return_wait_us(const struct cm_core *core)
+{
+    uint64_t most_s = cm_state_setting(core->state, "replace-after", UINT32_MAX);
+    return earlier(core->options.return_wait_us, most_s * 1000000);
 }
 
 /* ---- who left, and when ---- */
@@ -68,8 +81,17 @@ static void note_row(struct cm_core *core, const struct plan_row *row)
     }
 }
 
+void cm_patience_node_changed(struct cm_core *core, const struct cm_node *node)
+{
+    struct cm_live *live = node->state == WIRE_NODE_ALIVE ? NULL : cm_live_add(core, node->id);
+    if (live != NULL)
+        live->down_us = core->now_us;
+}
+
 void cm_patience_reset(struct cm_core *core, bool is_founding)
 {
+    for (uint32_t i = 0; i < core->state->node_count && !is_founding; i++)
+        cm_patience_node_changed(core, core->state->nodes[i]);
     mem_free(core->absences);
     core->absence_count = core->state->chain_count;
     core->absences = mem_calloc(core->state->chain_capacity + 1u, sizeof *core->absences);
@@ -133,26 +155,112 @@ uint64_t cm_maintenance_end_us(const struct cm_core *core, const struct cm_node 
 }
 
 /* What is left is written down now and then: a master that starts later counts from there. */
+static void count_down(struct cm_core *core, const struct cm_node *node)
+{
+    struct cm_live *live = node->maintenance_s == 0 ? NULL : cm_live_add(core, node->id);
+    if (live == NULL)
+        return;
+    if (live->maintenance_end_us == 0)
+        cm_patience_maintained(core, node->id);
+    uint64_t end_us = live->maintenance_end_us;
+    uint64_t left_s = core->now_us >= end_us ? 0 : (end_us - core->now_us) / 1000000;
+    if ((left_s > 0 && (left_s < 60 || left_s > node->maintenance_s / 4 * 3)) ||
+        core->now_us < live->maintenance_due_us)
+        return;
+    live->maintenance_due_us = core->now_us + core->options.lease_us; /* or it got lost */
+    struct cm_item item = {.kind = CM_ITEM_NODE_MAINTENANCE};
+    item.u.node_maintenance.node = node->id;
+    item.u.node_maintenance.seconds = (uint32_t)left_s;
+    cm_propose_item(core, &item);
+}
+
+/* ---- nodes that are expected back (R156) ---- */
+
+uint64_t cm_return_end_us(const struct cm_core *core, const struct cm_node *node)
+{
+    const struct cm_live *live = map_get(&core->lives, node->id);
+    bool is_expected = node->state != WIRE_NODE_ALIVE && (node->expected == CM_RETURN_WITH_HOST ||
+                                                          node->expected == CM_RETURN_AFTER_STOP);
+    return is_expected && live != NULL && !node->is_draining && !PLANTED(R156_NOBODY_EXPECTED)
+               ? live->down_us + return_wait_us(core)
+               : 0;
+}
+
+/* One node alone says nothing about its host: its disk may have failed. And if the only host has
+ * left, nothing is there to rebuild on, so a node that it returns without has failed. */
+static bool has_left_with_host(const struct cm_core *core, const struct cm_node *node,
+                               uint64_t down_us)
+{
+    struct slice host = cm_topology_host(core, node);
+    bool has_company = false;
+    bool has_other_host = false;
+    for (uint32_t i = 0; i < core->state->node_count; i++) {
+        const struct cm_node *other = core->state->nodes[i];
+        const struct cm_live *live = map_get(&core->lives, other->id);
+        if (!slice_equal(cm_topology_host(core, other), host))
+            has_other_host = true;
+        else if (other->state == WIRE_NODE_ALIVE)
+            return false;
+        else if (other != node && live != NULL &&
+                 later(live->down_us, down_us) - earlier(live->down_us, down_us) <= TOGETHER_US)
+            has_company = true;
+    }
+    return has_company && has_other_host;
+}
+
+static enum cm_return judge_return(const struct cm_core *core, const struct cm_node *node,
+                                   const struct cm_live *live)
+{
+    /* The end is recorded, because a master that starts later would wait again. */
+    if (core->now_us >= live->down_us + return_wait_us(core))
+        return node->expected == CM_RETURN_UNKNOWN ? CM_RETURN_UNKNOWN : CM_RETURN_GIVEN_UP;
+    if (live->stopped == node->incarnation)
+        return CM_RETURN_AFTER_STOP;
+    return node->expected == CM_RETURN_UNKNOWN && has_left_with_host(core, node, live->down_us)
+               ? CM_RETURN_WITH_HOST
+               : node->expected;
+}
+
+/* During a planned stop, absence is no failure anyway (R49). */
+static void record_return(struct cm_core *core, const struct cm_node *node)
+{
+    struct cm_live *live = node->state == WIRE_NODE_ALIVE ? NULL : cm_live(core, node->id);
+    if (live == NULL || core->now_us < live->return_due_us ||
+        core->state->features < FEATURES_EXPECTED_NODES ||
+        cm_stop_state(core->state) != WIRE_STOP_NONE)
+        return;
+    struct cm_item item = {.kind = CM_ITEM_NODE_RETURN};
+    item.u.node_return.node = node->id;
+    item.u.node_return.incarnation = node->incarnation;
+    item.u.node_return.expected = judge_return(core, node, live);
+    if (item.u.node_return.expected <= node->expected)
+        return;
+    live->return_due_us = core->now_us + core->options.lease_us; /* or it got lost */
+    cm_propose_item(core, &item);
+}
+
 void cm_patience_tick(struct cm_core *core)
 {
     for (uint32_t i = 0; i < core->state->node_count; i++) {
-        const struct cm_node *node = core->state->nodes[i];
-        struct cm_live *live = node->maintenance_s == 0 ? NULL : cm_live_add(core, node->id);
-        if (live == NULL)
-            continue;
-        if (live->maintenance_end_us == 0)
-            cm_patience_maintained(core, node->id);
-        uint64_t end_us = live->maintenance_end_us;
-        uint64_t left_s = core->now_us >= end_us ? 0 : (end_us - core->now_us) / 1000000;
-        if ((left_s > 0 && (left_s < 60 || left_s > node->maintenance_s / 4 * 3)) ||
-            core->now_us < live->maintenance_due_us)
-            continue;
-        live->maintenance_due_us = core->now_us + core->options.lease_us; /* or it got lost */
-        struct cm_item item = {.kind = CM_ITEM_NODE_MAINTENANCE};
-        item.u.node_maintenance.node = node->id;
-        item.u.node_maintenance.seconds = (uint32_t)left_s;
-        cm_propose_item(core, &item);
+        count_down(core, core->state->nodes[i]);
+        record_return(core, core->state->nodes[i]);
     }
+}
+
+/* ---- how long a node is waited for ---- */
+
+uint64_t cm_expected_until_us(const struct cm_core *core, const struct cm_node *node)
+{
+    return later(cm_maintenance_end_us(core, node), cm_return_end_us(core, node));
+}
+
+uint64_t cm_awaited_until_us(const struct cm_core *core, const struct cm_node *node,
+                             uint64_t since_us, bool is_urgent)
+{
+    uint64_t patience_us = replace_after_us(core);
+    if (is_urgent)
+        patience_us = earlier(patience_us, core->options.last_copies_us);
+    return later(since_us + patience_us, cm_expected_until_us(core, node));
 }
 
 /* ---- whom a chain waits for ---- */
@@ -194,15 +302,16 @@ static const struct cm_node *absent_node(const struct cm_core *core, const struc
 static uint64_t waited_until_us(const struct cm_core *core, const struct cm_node *node,
                                 uint64_t left_us)
 {
-    uint64_t patience_us = cm_replace_after_us(core);
+    uint64_t patience_us = replace_after_us(core);
     uint64_t since_us = left_us;
     const struct cm_live *live = map_get(&core->lives, node->id);
     if (live != NULL && live->was_alive && patience_us > 0) {
         uint64_t returned_us = later(live->alive_since_us, core->since_us);
-        since_us = later(since_us, earlier(returned_us, left_us + patience_us));
+        uint64_t latest_us = left_us + later(patience_us, return_wait_us(core));
+        since_us = later(since_us, earlier(returned_us, latest_us));
         since_us = later(since_us, live->rejoined_us);
     }
-    return later(since_us + patience_us, cm_maintenance_end_us(core, node));
+    return cm_awaited_until_us(core, node, since_us, false);
 }
 
 /* It lives, and could not be copied to: the tail does not reach it. */
@@ -234,6 +343,27 @@ struct cm_wait cm_patience(const struct cm_core *core, uint32_t chain)
         wait.is_anybody_back = wait.is_anybody_back || cm_is_alive(core, node->id);
     }
     return wait.count >= missing ? wait : (struct cm_wait){0};
+}
+
+static bool may_have_stale_replica(const struct cm_core *core, uint32_t chain,
+                                   const struct cm_live *live)
+{
+    const struct cm_node *node = cm_state_node(core->state, live->node);
+    const struct wire_retired name = {.kind = WIRE_RETIRED_REPLICA, .subject = chain};
+    return live->old_copies > 0 ||
+           (node != NULL && cm_retired_find(cm_retired_disk(core->state, node), &name) != NULL);
+}
+
+bool cm_patience_misses(const struct cm_core *core, uint32_t chain, const struct cm_live *live)
+{
+    const struct cm_absences *absences = &core->absences[chain];
+    for (uint32_t i = 0; i < absences->count; i++) {
+        uint32_t node = absences->places[i].member.node;
+        if (absences->places[i].left_us != 0 &&
+            (node == live->node || (node == 0 && may_have_stale_replica(core, chain, live))))
+            return true;
+    }
+    return false;
 }
 
 uint64_t cm_patience_again_us(const struct cm_core *core, uint32_t chain)

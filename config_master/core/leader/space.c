@@ -8,6 +8,8 @@
 #include "config_master/core/state/node_profile.h"
 
 enum { CHECK_PERIOD_US = 1000000, RECLAIM_US = 60000000 };
+/* Sizes are estimates, and a repair that ends slightly above its limit is worth finishing. */
+enum { OVERFILL_PERCENT = 2 };
 /* A node measures its data once a second, and reports the result with a later heartbeat. */
 enum { SIZE_LAG_US = 3000000 };
 /* How long the size that a cancelled move has shown is believed: objects may be deleted. */
@@ -36,6 +38,8 @@ void cm_space_row_changed(struct cm_core *core, uint32_t chain)
     if (former != NULL && book->joiner != joiner)
         former->space.size_lags_until_us = core->now_us + SIZE_LAG_US;
     book->joiner = joiner;
+    if (book->target != joiner)
+        book->target = 0;
 }
 
 uint64_t cm_space_replica_bytes(const struct cm_live *live)
@@ -121,6 +125,8 @@ void cm_space_count(struct cm_core *core)
     estimate_chain_bytes(core);
     for (uint32_t i = 0; i < state->chain_count; i++) {
         uint32_t joiner = state->chains[i].active.joiner.node;
+        if (joiner == 0 && core->books[i].proposal != 0)
+            joiner = core->books[i].target; /* its resync is not committed yet */
         struct cm_live *live = joiner == 0 ? NULL : cm_live(core, joiner);
         if (live == NULL)
             continue;
@@ -165,6 +171,13 @@ uint64_t cm_space_spare_bytes(const struct cm_core *core, const struct cm_live *
                ? 0
                : minus(space->usable * percent / 100,
                        space->used + space->incoming + space->fragments_incoming);
+}
+
+bool cm_space_is_overfilled(const struct cm_core *core, const struct cm_live *live,
+                            uint32_t percent)
+{
+    return cm_space_is_limited(core, live) && !PLANTED(R157_REPAIR_FILLS_DISK) &&
+           cm_space_used_percent(live) >= percent + OVERFILL_PERCENT;
 }
 
 uint32_t cm_space_members_max(const struct cm_core *core, const struct cm_live *live)
@@ -262,12 +275,14 @@ bool cm_space_tick(struct cm_core *core)
 {
     if (core->now_us < core->space_due_us)
         return false;
-    core->space_due_us =
-        core->now_us + (core->moves.under_way > 0 ? core->options.heartbeat_us : CHECK_PERIOD_US);
+    core->space_due_us = core->now_us + CHECK_PERIOD_US;
     cm_space_count(core);
     for (uint32_t i = 0; i < core->state->chain_count; i++) {
         uint32_t joiner = core->state->chains[i].active.joiner.node;
-        if (joiner != 0 && (cm_space_cancels_move(core, i) || cm_space_is_full(core, joiner)))
+        if (joiner != 0)
+            core->space_due_us = core->now_us + core->options.heartbeat_us;
+        if (joiner != 0 &&
+            (cm_space_cancels_move(core, i) || is_too_full(core, cm_live(core, joiner))))
             cm_replan_chain(core, i);
     }
     uint64_t digest = cm_space_digest(core);

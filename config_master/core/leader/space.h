@@ -4,6 +4,9 @@
  * files on the disk reduce it. Moves fill it up to CM_SPACE_FILL_PERCENT, and replicas leave above
  * CM_SPACE_LEAVE_PERCENT. The gap keeps them from moving back and forth.
  *
+ * Repairs fill it up to CM_SPACE_REPAIR_PERCENT, counting what is in flight. The rest is for the
+ * puts of clients, so a repair is cancelled if its target gets fuller nonetheless (R157).
+ *
  * Nodes report only their total, so a chain is assumed to have the mean size. If it turns out too
  * large for its target, the move is cancelled and the leader remembers how much had arrived. */
 #ifndef CATENA_CONFIG_MASTER_CORE_LEADER_SPACE_H
@@ -13,6 +16,7 @@
 #include "config_master/plan/chain_plan.h"
 
 enum { CM_SPACE_WARN_PERCENT = 80, CM_SPACE_FILL_PERCENT = 85, CM_SPACE_LEAVE_PERCENT = 90 };
+enum { CM_SPACE_REPAIR_PERCENT = 90 };
 
 void cm_space_heard(struct cm_core *core, struct cm_live *live, const struct wire_heartbeat *beat);
 /* The node has deleted stale data, whose space returns slowly. */
@@ -37,6 +41,9 @@ uint64_t cm_space_chain_bytes(const struct cm_core *core, uint32_t chain);
 /* What the node can take before it is that full. */
 uint64_t cm_space_spare_bytes(const struct cm_core *core, const struct cm_live *live,
                               uint32_t percent);
+/* The node is so far above that limit that the repairs which fill it have to end. */
+bool cm_space_is_overfilled(const struct cm_core *core, const struct cm_live *live,
+                            uint32_t percent);
 /* How many chains the node may be in after rebalancing. */
 uint32_t cm_space_members_max(const struct cm_core *core, const struct cm_live *live);
 /* A resync of the chain to the node is about to begin. */

@@ -3,7 +3,6 @@
 #include "base/contract.h"
 #include "base/features.h"
 #include "base/snapshot_name.h"
-#include "config_master/core/state/node_return.h"
 
 enum { MEMBER_BYTES = 12, CHANGE_BYTES_MIN = 21, MARK_BYTES = 28 };
 
@@ -552,7 +551,9 @@ static void item_body_read(struct cm_reader *body, struct cm_item *item)
     case CM_ITEM_NODE_RETURN:
         item->u.node_return.node = cm_read_u32(body);
         item->u.node_return.incarnation = cm_read_u64(body);
-        item->u.node_return.expected = cm_return_read(body);
+        item->u.node_return.expected = (enum cm_return)cm_read_u8(body);
+        if (item->u.node_return.expected > CM_RETURN_GIVEN_UP)
+            body->failed = true;
         break;
     case CM_ITEM_NODE_MAINTENANCE:
         item->u.node_maintenance.node = cm_read_u32(body);

@@ -19,15 +19,6 @@ void cm_apply_node_return(struct cm_apply *apply, const struct cm_item *item)
         cm_return_raise(apply, node, item->u.node_return.expected);
 }
 
-enum cm_return cm_return_read(struct cm_reader *reader)
-{
-    uint8_t value = cm_read_u8(reader);
-    if (value != CM_RETURN_UNKNOWN && value <= CM_RETURN_GIVEN_UP)
-        return (enum cm_return)value;
-    reader->failed = true;
-    return CM_RETURN_UNKNOWN;
-}
-
 uint32_t cm_returns_count(const struct cm_state *state)
 {
     uint32_t count = 0;
@@ -52,10 +43,10 @@ void cm_returns_read(struct cm_reader *reader, struct cm_state *state)
     uint32_t count = cm_read_count(reader, BOUND_NODES, 5);
     for (uint32_t i = 0; i < count && !reader->failed; i++) {
         struct cm_node *node = cm_state_node(state, cm_read_u32(reader));
-        enum cm_return expected = cm_return_read(reader);
-        if (node == NULL)
+        uint8_t expected = cm_read_u8(reader);
+        if (node == NULL || expected == CM_RETURN_UNKNOWN || expected > CM_RETURN_GIVEN_UP)
             reader->failed = true;
         else
-            node->expected = expected;
+            node->expected = (enum cm_return)expected;
     }
 }

@@ -1,5 +1,5 @@
 /* Whether a node that is down is expected back (R156): cm_node.expected in the log and in
- * snapshots. The leader decides it in leader/absent.c. */
+ * snapshots. The leader decides it in leader/patience.c. */
 #ifndef CATENA_CONFIG_MASTER_CORE_STATE_NODE_RETURN_H
 #define CATENA_CONFIG_MASTER_CORE_STATE_NODE_RETURN_H
 
@@ -10,8 +10,6 @@
 void cm_return_raise(struct cm_apply *apply, struct cm_node *node, enum cm_return expected);
 void cm_apply_node_return(struct cm_apply *apply, const struct cm_item *item);
 
-/* The readers fail on CM_RETURN_UNKNOWN, which is never written. */
-enum cm_return cm_return_read(struct cm_reader *reader);
 /* The nodes that cm_returns_write() lists. */
 uint32_t cm_returns_count(const struct cm_state *state);
 void cm_returns_write(struct cm_writer *writer, const struct cm_state *state);

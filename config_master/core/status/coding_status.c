@@ -176,9 +176,12 @@ void cm_coding_print_margins(const struct cm_core *core, struct text *text)
         print_unreadable(&coding->by_margin[0]->facts, status.groups_unreadable, text);
     }
     if (status.groups_degraded > status.groups_unreadable && coding->slots_homeless > 0)
-        print_degraded(
-            &status,
-            "no other node can take them, so start their holders, add a node or free space", text);
+        print_degraded(&status,
+                       coding->slots_without_space > 0
+                           ? "no other node can take them without using the space that is kept for "
+                             "puts, so start their holders, add a node or free space"
+                           : "no other node can take them, so start their holders or add a node",
+                       text);
     uint32_t unreported = cm_unreported_holder(coding, 0);
     if (unreported != 0)
         text_append(text,

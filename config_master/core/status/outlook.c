@@ -16,6 +16,9 @@
 #include "config_master/core/state/group_table.h"
 #include "config_master/core/state/node_history.h"
 #include "config_master/core/status/certificates.h"
+#include "config_master/core/status/notices.h"
+
+enum { EXPECTED_NAMED_MAX = 8 };
 
 /* ---- moves ---- */
 
@@ -395,7 +398,8 @@ static void explain_short(struct cm_core *core, uint32_t chain, struct wire_mess
             : reserves.draining != 0
                 ? cm_message_format(message, "add a node, or catena admin node-undrain %u",
                                     reserves.draining)
-                : slice_of_text("add a node");
+                : slice_of_text(reserves.too_small != 0 ? "add a node, or free space"
+                                                        : "add a node");
     }
 }
 
@@ -439,13 +443,44 @@ static void fill_maintenances(const struct cm_core *core, struct wire_message *m
         cm_message_alloc(message, (core->state->node_count + 1) * sizeof *items);
     uint32_t count = 0;
     for (uint32_t i = 0; i < core->state->node_count; i++) {
-        uint64_t end_us = cm_maintenance_end_us(core, core->state->nodes[i]);
+        const struct cm_node *node = core->state->nodes[i];
+        uint64_t end_us = node->expected == CM_RETURN_AFTER_STOP
+                              ? cm_expected_until_us(core, node)
+                              : cm_maintenance_end_us(core, node);
         if (end_us > core->now_us)
-            items[count++] = (struct wire_maintenance){.node = core->state->nodes[i]->id,
+            items[count++] = (struct wire_maintenance){.node = node->id,
                                                        .left_ms = (end_us - core->now_us) / 1000};
     }
     message->u.admin_reply.maintenances = items;
     message->u.admin_reply.maintenances_count = count;
+}
+
+/* R156: the nodes that are expected back for one reason, and the earliest end of their waits. */
+static void note_expected(const struct cm_core *core, enum cm_return reason, const char *why,
+                          struct wire_message *message)
+{
+    struct text text = {0};
+    uint64_t until_us = UINT64_MAX;
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < core->state->node_count; i++) {
+        const struct cm_node *node = core->state->nodes[i];
+        uint64_t end_us = cm_expected_until_us(core, node);
+        if (node->expected != reason || cm_return_end_us(core, node) <= core->now_us)
+            continue;
+        until_us = end_us < until_us ? end_us : until_us;
+        if (count++ < EXPECTED_NAMED_MAX)
+            text_append(&text, "%s%u", count == 1 ? "Waiting for node(s) " : ", ", node->id);
+    }
+    if (count > EXPECTED_NAMED_MAX)
+        text_append(&text, " and %u more", count - EXPECTED_NAMED_MAX);
+    if (count > 0) {
+        text_append(&text,
+                    ", which %s: rebuilds on other nodes wait at least %llu s more. To end the "
+                    "wait for a node that is gone, run catena admin node-remove ID.",
+                    why, (unsigned long long)((until_us - core->now_us) / 1000000));
+        cm_notice_add(message, text_cstr(&text));
+    }
+    text_release(&text);
 }
 
 /* Nodes first: what is left of the bound is for gateways. */
@@ -480,5 +515,7 @@ void cm_outlook_status(struct cm_core *core, struct wire_message *message)
     fill_moves(core, &message->u.admin_reply.moves);
     fill_drains(core, message);
     fill_maintenances(core, message);
+    note_expected(core, CM_RETURN_AFTER_STOP, "stopped cleanly", message);
+    note_expected(core, CM_RETURN_WITH_HOST, "left with a whole host", message);
     fill_certificates(core, message);
 }

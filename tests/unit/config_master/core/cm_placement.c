@@ -465,7 +465,56 @@ START_TEST(two_hosts_do_not_fill_up_to_replace_the_third)
 }
 END_TEST
 
-START_TEST(a_repair_leaves_a_full_disk_for_one_that_is_large_enough)
+START_TEST(a_cluster_that_is_nearly_full_is_not_filled_by_repairs)
+{
+    begin();
+    add_nodes("abcd", 22000);
+    create_chains(3);
+    world_kill(&world, 4);
+    ck_assert_uint_gt(run(30), 0);
+    for (uint32_t node = 1; node <= 3; node++)
+        ck_assert_uint_le(disks[node].peak_bytes, 22000 * 92 / 100);
+    ck_assert(contains(status()->troubles[0].next, "no other node has space"));
+    world_release(&world);
+}
+END_TEST
+
+START_TEST(a_node_takes_back_its_place_in_a_cluster_that_is_nearly_full)
+{
+    begin();
+    add_nodes("abc", 25000);
+    create_chains(3);
+    world_kill(&world, 3);
+    run(15); /* its stale replicas are gone by then */
+    world_restart(&world, 3);
+    run(30);
+    ck_assert_uint_eq(held_by(3), CHAINS);
+    world_release(&world);
+}
+END_TEST
+
+START_TEST(a_host_that_returns_after_the_repair_gets_the_chains_that_it_stores)
+{
+    begin();
+    add_nodes("aabbcc", LARGE);
+    create_chains(3);
+    bool was_member[CHAINS];
+    for (uint32_t i = 0; i < CHAINS; i++)
+        was_member[i] = cm_row_has_node(world_row(&world, i), 5);
+    world_kill(&world, 5);
+    world_kill(&world, 6);
+    ck_assert_uint_eq(run(8), CHAINS);
+    world_restart(&world, 5);
+    world_restart(&world, 6);
+    ck_assert_uint_eq(run(30), CHAINS);
+    expect_hosts_per_chain(3);
+    for (uint32_t i = 0; i < CHAINS; i++)
+        ck_assert(cm_row_has_node(world_row(&world, i), 5) == was_member[i]);
+    world_release(&world);
+}
+END_TEST
+
+START_TEST(a_repair_leaves_a_filling_disk_for_one_that_is_large_enough)
 {
     begin();
     add_nodes("ab", LARGE);
@@ -475,10 +524,10 @@ START_TEST(a_repair_leaves_a_full_disk_for_one_that_is_large_enough)
     sizes[0] = 400000;
     world_kill(&world, 2);
     run(15);
-    ck_assert(world_node(&world, 3)->has_no_space);
+    ck_assert(disks[3].peak_bytes > 27000 && disks[3].peak_bytes < 30000);
     add_nodes("d", 30000);
     run(3);
-    ck_assert_uint_eq(world_row(&world, 0)->joiner.node, 3);
+    ck_assert_uint_eq(world_row(&world, 0)->joiner.node, 0);
     add_nodes("e", LARGE);
     run(3);
     ck_assert_uint_eq(world_row(&world, 0)->joiner.node, 5);
@@ -525,7 +574,10 @@ SUITE_MAIN("cm_placement", rebalancing_follows_a_drain,
            chains_leave_a_disk_that_fills_further_while_one_is_leaving,
            a_drain_without_space_raises_an_alarm_until_a_disk_is_added,
            two_hosts_do_not_fill_up_to_replace_the_third,
-           a_repair_leaves_a_full_disk_for_one_that_is_large_enough,
+           a_cluster_that_is_nearly_full_is_not_filled_by_repairs,
+           a_node_takes_back_its_place_in_a_cluster_that_is_nearly_full,
+           a_host_that_returns_after_the_repair_gets_the_chains_that_it_stores,
+           a_repair_leaves_a_filling_disk_for_one_that_is_large_enough,
            the_first_placement_respects_hosts_and_capacities,
            the_used_space_does_not_drop_while_new_replicas_are_not_measured_yet,
            more_replicas_go_to_other_hosts_by_capacity,
