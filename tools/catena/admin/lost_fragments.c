@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "tools/catena/admin/copies_view.h"
+#include "tools/catena/common/name.h"
 
 enum cli_exit lost_fragments_get(struct cli *cli, struct lost_fragments *ret_lost)
 {
