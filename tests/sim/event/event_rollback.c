@@ -134,6 +134,7 @@ static void restore(struct world *world, void *subject, uint64_t number)
     (void)subject;
     (void)number;
     rollback.stage = STAGE_IDLE;
+    keys_note_rollback_end();
     restore_begin(world);
 }
 

@@ -9,6 +9,7 @@
 
 #include "base/buf.h"
 #include "base/contract.h"
+#include "tests/sim/event/events.h"
 #include "tests/sim/workload/workload.h"
 #include "wire/access_key.h"
 
@@ -53,7 +54,8 @@ static struct {
     bool is_running;
     uint32_t under_way;
     uint64_t stamp;
-    uint64_t restored; /* stamp of the latest restore: older acknowledgements count no more */
+    uint64_t rollback_ended; /* stamp of the latest stop of rolled-back masters */
+    uint64_t restored;       /* stamp of the latest restore: older acknowledgements count no more */
     struct life lives[LIVES_MAX];
     uint32_t life_count;
     uint64_t table_version; /* newest that anybody was told */
@@ -249,7 +251,9 @@ static void list_done(void *context, const struct cl_effect *effect)
     uint64_t now = ended();
     if (effect->result.err == ERR_OK) {
         uint64_t version = effect->result.admin->value;
-        if (version < lister->floor)
+        /* Rolled-back masters answer until they hear a node (R153). */
+        bool may_be_old = rollback_has_all_masters() || lister->called < keys.rollback_ended;
+        if (version < lister->floor && !may_be_old)
             world_fail(keys.world, "the table of keys went back from version %llu to %llu",
                        (unsigned long long)lister->floor, (unsigned long long)version);
         keys.table_version = version > keys.table_version ? version : keys.table_version;
@@ -390,6 +394,11 @@ void keys_note_restore(void)
     keys.win_count = 0;
     for (uint32_t i = 0; i < keys.life_count; i++)
         keys.lives[i].created = keys.lives[i].rotated = keys.lives[i].revoked = 0;
+}
+
+void keys_note_rollback_end(void)
+{
+    keys.rollback_ended = ++keys.stamp;
 }
 
 bool keys_are_idle(void)

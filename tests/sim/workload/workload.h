@@ -47,6 +47,7 @@ void keys_begin(struct world *world);
 void keys_end(void);
 /* The masters were restored: keys and configuration are those of some backup. */
 void keys_note_restore(void);
+void keys_note_rollback_end(void);
 bool keys_are_idle(void);
 void keys_release(void);
 /* work_multi.c: multipart uploads, restamps and tokens (D18, D19), in two worlds of five. */
