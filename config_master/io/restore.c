@@ -188,7 +188,8 @@ static void tell_keys(const struct cm_state *state)
     for (uint32_t i = 0; i < state->key_count; i++) {
         char quoted[QUOTED_BYTES];
         struct slice id = cm_key_id(&state->keys[i]);
-        if (!slice_equal(id, slice_of_text(PAUSED_KEYS_ID)))
+        if (!slice_equal(id, slice_of_text(PAUSED_KEYS_ID)) &&
+            !slice_equal(id, slice_of_text(PAUSED_S3_ID)))
             log_warning("key_restored", "id=%s text=\"%s\"", log_quote(id, quoted, sizeof quoted),
                         text);
     }
@@ -235,6 +236,23 @@ static void tell_result(const struct cm_restore *restore, const struct backup *b
                         state->nodes[i]->id);
     for (uint32_t i = 0; i < state->bucket_count; i++)
         tell_bucket(state->buckets[i]);
+}
+
+static void tell_rebuilt(const struct cm_restore *restore, bool has_former)
+{
+    const struct cm_state *state = cm_restore_result(restore);
+    log_warning("rebuilt",
+                "chains=%u nodes=%u buckets=%u features=%u text=\"S3 is closed. %s: %s. Drains "
+                "have ended. Then run catena admin restore-confirm\"",
+                state->chain_count, state->node_count, state->bucket_count, state->features,
+                has_former ? "These are as old as the master's directory was, so a key that was "
+                             "revoked later is back; repeat the later changes"
+                           : "Set these again, since only the lost masters had them",
+                PAUSED_NOT_ON_NODES);
+    if (cm_restore_is_unchecked(restore))
+        log_warning("restore_unchecked",
+                    "text=\"some nodes or the lost masters were of an older release: check "
+                    "tls-only and the other settings, and revoke certificates again\"");
 }
 
 static enum err listen_at(struct restoring *work, const struct master_settings *settings,
@@ -292,24 +310,34 @@ enum err restore_run(const struct master_settings *settings, const struct identi
     struct restoring work = {.now_us = clock_boot_us()};
     map_init(&work.nodes);
     text_init(&work.waits);
-    enum err err = cm_restore_new(&backup->cluster, backup->state, settings->without,
-                                  settings->without_count, random_seed(), &work.restore);
+    const char *source = settings->rebuild ? settings->own.directory : settings->restore;
+    enum err err = (settings->rebuild ? cm_rebuild_new : cm_restore_new)(
+        &backup->cluster, backup->state, settings->without, settings->without_count, random_seed(),
+        &work.restore);
     if (err != ERR_OK)
-        text_format(ret_text, text_size, "the state in %.300s cannot be used: %s",
-                    settings->restore, err_text(err));
+        text_format(ret_text, text_size, "the state in %.300s cannot be used: %s", source,
+                    err_text(err));
     if (err == ERR_OK)
         err = listen_at(&work, settings, identity, ret_text, text_size);
     if (err == ERR_OK)
         err = wait_for_nodes(&work, stop_asked, ret_text, text_size);
     if (err == ERR_OK) {
         *ret_state = cm_restore_state(work.restore, made_ms(backup), ret_index);
-        if (*ret_state != NULL) {
+        if (*ret_state != NULL && settings->rebuild) {
+            tell_rebuilt(work.restore, backup->state.length > 0);
+        } else if (*ret_state != NULL) {
             tell_result(work.restore, backup);
         } else {
             err = ERR_CORRUPT;
-            text_format(ret_text, text_size,
-                        "the nodes' state and the backup do not match: check that the backup is of "
-                        "this cluster");
+            if (settings->rebuild)
+                text_format(ret_text, text_size,
+                            "the nodes' maps contradict each other (%s): restore from a backup",
+                            cm_state_problem(cm_restore_result(work.restore)));
+            else
+                text_format(
+                    ret_text, text_size,
+                    "the nodes' state and the backup do not match: check that the backup is of "
+                    "this cluster");
         }
     }
     release(&work);

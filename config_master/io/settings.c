@@ -19,7 +19,7 @@ static const char footer[] =
     "and the same --masters. Additional master: start it with --join and --cluster on an empty\n"
     "directory, then run `catena admin master-add`. Later starts need none of these options.\n"
     "If a majority of the masters is lost, start one with --restore on an empty directory,\n"
-    "then add others.\n"
+    "then add others. Without a backup, or if the masters were rolled back, use --rebuild.\n"
     "Signals: SIGTERM and SIGINT stop cleanly; SIGHUP reloads log-level, certificate\n"
     "and tls, and reopens the log file.\n"
     "Exit status: 0 stopped cleanly, 1 failed, 2 bad options.";
@@ -53,9 +53,12 @@ static size_t fill_founding(struct master_settings *s, struct args_option *optio
          .maximum = 4096, .value_name = "FILE",
          .help = "if the directory is empty, replace lost masters from this backup\n"
                  "(catena admin backup) and the state of the nodes"},
+        {.name = "rebuild", .kind = ARGS_BOOL, .value = &s->rebuild, .initial = "false",
+         .help = "replace lost or rolled-back masters from the nodes, without a backup;\n"
+                 "S3 stays closed until catena admin restore-confirm"},
         {.name = "without", .kind = ARGS_STRING, .value = &s->without_text, .initial = "",
          .maximum = 8192, .value_name = "NODE,...",
-         .help = "with --restore: nodes that are lost too; do not wait for them"},
+         .help = "with --restore or --rebuild: do not wait for these nodes, which are lost"},
     };
     /* clang-format on */
     memcpy(options, table, sizeof table);
@@ -149,7 +152,7 @@ static size_t fill_times(struct master_settings *s, struct args_option *options)
     return count;
 }
 
-enum { OPTIONS_MAX = 32 };
+enum { OPTIONS_MAX = 40 };
 
 static size_t fill(struct master_settings *s, struct args_option options[OPTIONS_MAX])
 {
@@ -256,16 +259,20 @@ static bool check_founding(const struct master_settings *s, struct text *text)
     for (uint32_t i = 0; i < s->founders.count; i++)
         has_self = has_self || s->founders.servers[i].id == s->own.id;
     const char *why = NULL;
-    bool restores = s->restore[0] != '\0';
-    if (s->bootstrap + s->join + restores > 1)
+    bool restores = s->restore[0] != '\0' || s->rebuild;
+    if (s->rebuild && (s->bootstrap || s->join || s->restore[0] != '\0'))
+        why = "--rebuild excludes --bootstrap, --join and --restore";
+    else if (s->bootstrap + s->join + restores > 1)
         why = "--bootstrap, --join and --restore exclude each other";
     else if (s->without_count > 0 && !restores)
-        why = "--without needs --restore";
+        why = "--without needs --restore or --rebuild";
     else if (restores && s->founders.count > 0 && !has_self)
         why = "--masters does not name this master's --id";
     else if (restores && s->founders.count == 0 && s->own.advertise[0] == '\0' &&
              address_is_any(s->own.listen))
-        why = "--restore needs --advertise: the address at which others reach this master";
+        why = s->rebuild
+                  ? "--rebuild needs --advertise: the address at which others reach this master"
+                  : "--restore needs --advertise: the address at which others reach this master";
     else if ((s->bootstrap || s->join) && s->own.cluster_text[0] == '\0' &&
              s->own.certificate[0] == '\0')
         why = "--bootstrap and --join need --cluster UUID";

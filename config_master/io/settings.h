@@ -18,6 +18,7 @@ struct master_settings {
     bool bootstrap;
     bool join;
     const char *restore; /* a backup's path, or "" */
+    bool rebuild;
     const char *without_text;
     uint64_t heartbeat_us;
     uint64_t silence_us;

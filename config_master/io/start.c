@@ -19,6 +19,7 @@
 #include "base/text.h"
 #include "config_master/io/figures.h"
 #include "config_master/io/master.h"
+#include "config_master/io/rebuild.h"
 #include "config_master/io/restore.h"
 #include "wire/transport/address.h"
 #include "wire/transport/thread_room.h"
@@ -39,6 +40,8 @@ struct process {
     bool is_write_failed;    /* the writer's own until it is joined */
     struct buf *backup_file; /* --restore on an empty directory; else NULL */
     struct backup backup;
+    struct buf *rebuilt; /* the founding state of --rebuild; else NULL */
+    uint64_t rebuilt_index;
     char text[TEXT_BYTES];
 };
 
@@ -167,7 +170,8 @@ static enum err give_up(struct process *process, const char *why)
         "%.200s.damaged, and keep it. If the "
         "other masters have a quorum, run catena admin master-remove %u, start this one with "
         "--join, and add it again. If not, start it with --restore BACKUP: the objects are kept, "
-        "but changes to keys, buckets and settings after that backup may be lost",
+        "but changes to keys, buckets and settings after that backup may be lost. Without a "
+        "backup, use --rebuild",
         own->directory, why, own->directory, own->id);
     (void)file_write(path_of(process, "corrupt", path), slice_of_text(process->text));
     return ERR_CORRUPT;
@@ -208,7 +212,7 @@ static enum err open_identity(struct process *process)
         return err;
     ready_clear(settings->own.directory);
     if (uuid_is_zero(&master->identity->disk) && !settings->bootstrap && !settings->join &&
-        process->backup_file == NULL) {
+        process->backup_file == NULL && !settings->rebuild) {
         text_format(
             process->text, TEXT_BYTES,
             "the directory %.200s holds no master yet: create a cluster with --bootstrap, or "
@@ -217,9 +221,42 @@ static enum err open_identity(struct process *process)
             settings->own.directory, settings->own.id, settings->own.id);
         return ERR_INVALID;
     }
+    if (settings->rebuild && uuid_is_zero(&master->identity->cluster) && uuid_is_zero(cluster)) {
+        text_format(process->text, TEXT_BYTES,
+                    "--rebuild needs --cluster UUID for an empty directory: it is in the file "
+                    "`identity` in each node's directory");
+        return ERR_INVALID;
+    }
     if (uuid_is_zero(&master->identity->cluster))
         identity_adopt(master->identity, cluster);
     return ERR_OK;
+}
+
+/* The rebuilt master gets a new disk id, so that no former master takes it for one of its own. */
+static enum err replace_former(struct process *process)
+{
+    struct identity *identity = process->master.identity;
+    identity->disk = (struct uuid){0};
+    identity->source = SMALL_FILE_CHECKED;
+    return rebuild_set_aside(process->master.settings, process->text, TEXT_BYTES);
+}
+
+/* R154. The directory stays as it is until all nodes obey, so a refusal changes nothing. */
+static enum err rebuild(struct process *process)
+{
+    struct master *master = &process->master;
+    struct buf *former = NULL;
+    if (!rebuild_is_ordered(master->settings))
+        return ERR_OK;
+    enum err err =
+        rebuild_read_former(master->settings, master->identity, &former, process->text, TEXT_BYTES);
+    const struct backup backup = {.cluster = master->identity->cluster, .state = buf_slice(former)};
+    if (err == ERR_OK)
+        err = restore_run(master->settings, master->identity, &backup, &master->stop_asked,
+                          &process->rebuilt, &process->rebuilt_index, process->text, TEXT_BYTES);
+    buf_unref(former);
+    buf_keep_secret(process->rebuilt);
+    return err != ERR_OK || uuid_is_zero(&master->identity->disk) ? err : replace_former(process);
 }
 
 static enum err start_identity(struct process *process)
@@ -289,6 +326,8 @@ static enum err write_founding(struct process *process, struct buf *state, uint6
     process->is_write_failed = err != ERR_OK;
     if (err == ERR_OK)
         err = store_mark(process, state != NULL);
+    if (err == ERR_OK && process->rebuilt != NULL)
+        err = rebuild_note_done(settings);
     if (err != ERR_OK)
         text_format(process->text, TEXT_BYTES, "cannot write to %.200s: %s (%.300s)",
                     settings->own.directory, err_text(err), text);
@@ -341,6 +380,8 @@ static enum err found_store(struct process *process)
         return give_up(process, "it is lost, with its copy");
     if (process->backup_file != NULL)
         return restore_store(process);
+    if (process->rebuilt != NULL)
+        return write_founding(process, process->rebuilt, process->rebuilt_index);
     if (!settings->bootstrap && !settings->join) {
         text_format(process->text, TEXT_BYTES,
                     "the store in %.200s was never initialized: start with --bootstrap or --join",
@@ -482,6 +523,8 @@ static enum err start(struct process *process)
     if (err == ERR_OK)
         err = open_identity(process);
     if (err == ERR_OK)
+        err = rebuild(process);
+    if (err == ERR_OK)
         err = open_store(process);
     if (err == ERR_OK)
         err = found_store(process);
@@ -547,6 +590,7 @@ int master_run(const struct master_settings *settings)
     int status = 0;
     enum err err = start(process);
     buf_unref(process->backup_file);
+    buf_unref(process->rebuilt);
     if (err == ERR_CANCELLED) {
         log_info("stopping", "text=\"asked to stop before it was restored\"");
     } else if (err != ERR_OK) {

@@ -1,6 +1,7 @@
 /* The joined master's interface: events in, effects out. */
 #include "config_master/server/server.h"
 
+#include "config_master/core/admin/apply.h"
 #include "config_master/core/restore/restore.h"
 #include "config_master/server/internal.h"
 
@@ -99,6 +100,46 @@ void server_free(struct server *server)
     cm_effects_release(&server->cm_effects);
     mem_free(server->queue);
     mem_free(server);
+}
+
+static enum err apply_log(const struct raft *raft, struct cm_state *state)
+{
+    enum err err = ERR_OK;
+    struct slice command;
+    for (uint64_t i = state->applied + 1; i <= raft_last_index(raft) && err == ERR_OK; i++)
+        if (raft_command_at(raft, i, &command) && command.length > 0 &&
+            command.data[0] == SERVER_COMMAND_CLUSTER)
+            err = cm_state_apply(state, i, slice_of(command.data + 1, command.length - 1), NULL);
+    return err;
+}
+
+enum err server_stored_state(const struct server_options *options, const struct kv *kv,
+                             struct buf **ret_state)
+{
+    struct server *server = NULL;
+    struct cm_state *state = NULL;
+    struct server_effects effects;
+    enum err err = server_new(options, 1, 1, kv, &server);
+    if (err != ERR_OK)
+        return err;
+    /* The first step loads the snapshot. */
+    server_effects_init(&effects);
+    server_step(server, &(struct server_event){.kind = SERVER_EVENT_TICK, .now_us = 1}, &effects);
+    server_effects_release(&effects);
+    const struct cm_state *loaded = cm_core_state(server->core);
+    struct buf *bytes = cm_state_snapshot(loaded);
+    buf_keep_secret(bytes);
+    err = server->halted
+              ? ERR_CORRUPT
+              : cm_state_restore(buf_slice(bytes), &loaded->cluster, loaded->applied, &state);
+    if (err == ERR_OK)
+        err = apply_log(server->raft, state);
+    if (err == ERR_OK)
+        *ret_state = cm_state_snapshot(state);
+    cm_state_free(state);
+    buf_unref(bytes);
+    server_free(server);
+    return err;
 }
 
 static void tick(struct server *server)

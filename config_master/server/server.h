@@ -126,6 +126,10 @@ struct server_status {
 enum err server_new(const struct server_options *options, uint64_t seed, uint64_t now_us,
                     const struct kv *kv, struct server **ret_server);
 void server_free(struct server *server);
+/* The state that a store holds, as the cluster core's snapshot: a new reference. It includes
+ * entries that were never committed. Writes nothing. Errors as raft_new() and cm_state_apply(). */
+enum err server_stored_state(const struct server_options *options, const struct kv *kv,
+                             struct buf **ret_state);
 /* Whether another master of this cluster, with its own disk, is at the other end. */
 bool server_is_master(const struct server *server, uint64_t conn);
 /* Where a master really is, when the configuration says something else: told to nodes and clients.

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "base/paused.h"
 #include "base/system/clock.h"
 #include "tools/gateway/atomic/compound.h"
 #include "tools/gateway/atomic/op_multi_get.h"
@@ -24,6 +25,7 @@
 #include "tools/gateway/response/respond.h"
 #include "tools/gateway/response/slow.h"
 #include "tools/gateway/state/audit.h"
+#include "tools/gateway/state/key_tables.h"
 #include "tools/gateway/state/log.h"
 #include "tools/gateway/state/op.h"
 #include "tools/gateway/text/encode.h"
@@ -57,6 +59,18 @@ static enum s3_error check_gateway(struct s3 *s3, const char **ret_detail)
     return S3_OK;
 }
 
+/* R155. Buckets are closed by their own terms, which also cover the operations of a manifest. */
+static bool is_closed(const struct s3 *s3)
+{
+    if (!gw_operation_has(s3->route.operation, GW_NEEDS_NO_BUCKET) ||
+        gw_operation_has(s3->route.operation, GW_HAS_MANIFEST))
+        return false;
+    struct gw_key_table *table = gateway_keys_take(s3->gateway, GW_KEYS_OF_MASTERS);
+    bool has_flag = gw_keys_find(table->keys, PAUSED_S3_ID) != NULL;
+    gateway_keys_drop(table);
+    return has_flag;
+}
+
 /* Only callers with rights learn what is implemented. */
 static enum s3_error refuse_route(struct s3 *s3, enum s3_error reason, const char **ret_detail)
 {
@@ -79,6 +93,10 @@ static enum s3_error begin(struct s3 *s3, const char **ret_detail)
         gw_route(s3->request, &s3->query, &gateway->config.hosts, &s3->route, ret_detail);
     if (route != S3_OK && route != S3_NotImplemented)
         return route;
+    if (is_closed(s3)) {
+        *ret_detail = PAUSED_S3_MESSAGE;
+        return S3_AccessDenied;
+    }
     bool is_preflight = s3->route.operation == GW_OPERATION_PREFLIGHT;
     bool is_form = s3->route.operation == GW_OPERATION_POST_OBJECT;
     bool is_sts = s3->route.operation == GW_OPERATION_STS;

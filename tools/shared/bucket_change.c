@@ -54,11 +54,11 @@ static void write_changes(struct gw_bucket_config *config, const struct gw_secti
 {
     struct gw_bucket_config *current = gw_bucket_config_ref(config);
     for (size_t i = 0; i < changes->count; i++) {
-        if (!would_change(current, changes->items[i].section, changes->items[i].bytes))
+        enum gw_section section = gw_bucket_config_place(current, changes->items[i].section);
+        if (!would_change(current, section, changes->items[i].bytes))
             continue;
         text_clear(document);
-        gw_bucket_config_write(current, changes->items[i].section, changes->items[i].bytes,
-                               document);
+        gw_bucket_config_write(current, section, changes->items[i].bytes, document);
         gw_bucket_config_drop(current);
         bool is_good =
             gw_bucket_config_parse(slice_of(document->data, document->length), 0, &current);

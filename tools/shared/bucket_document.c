@@ -96,6 +96,17 @@ struct slice gw_bucket_config_section(const struct gw_bucket_config *config,
     return slice_of(NULL, 0);
 }
 
+bool gw_bucket_config_is_closed(const struct gw_bucket_config *config)
+{
+    return paused_section(slice_of(config->document, config->length), PAUSED_S3).data != NULL;
+}
+
+enum gw_section gw_bucket_config_place(const struct gw_bucket_config *config,
+                                       enum gw_section section)
+{
+    return (enum gw_section)paused_place(slice_of(config->document, config->length), section);
+}
+
 struct slice gw_bucket_config_encryption(const struct gw_bucket_config *config)
 {
     struct slice rule = gw_bucket_config_section(config, GW_SECTION_ENCRYPTION);

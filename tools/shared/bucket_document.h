@@ -33,7 +33,7 @@ enum gw_section {
     /* An encryption rule without a default. Older gateways take any section 12 for a default. */
     GW_SECTION_BLOCKED_ENCRYPTION = 16,
     GW_SECTION_LIFECYCLE_SCAN = 17, /* gateway/lifecycle/lifecycle_progress.h */
-    /* 40 is SECTION_SCHEDULES of base/sections.h, which the masters write. */
+    /* 40 is SECTION_SCHEDULES of base/sections.h, which the masters write. 41 is reserved. */
     GW_SECTIONS = 255, /* numbers end here; from 129 on: base/paused.h */
 };
 
@@ -53,6 +53,11 @@ size_t gw_bucket_config_length(const struct gw_bucket_config *config); /* of the
  * section is there: data is not NULL). */
 struct slice gw_bucket_config_section(const struct gw_bucket_config *config,
                                       enum gw_section section);
+/* True after a rebuild of the masters, until an operator opens the bucket (R155). */
+bool gw_bucket_config_is_closed(const struct gw_bucket_config *config);
+/* Where that section is set and shown: elsewhere if it waits until the bucket is opened. */
+enum gw_section gw_bucket_config_place(const struct gw_bucket_config *config,
+                                       enum gw_section section);
 /* The document that PUT ?encryption has stored, in either of its sections; data NULL: none. */
 struct slice gw_bucket_config_encryption(const struct gw_bucket_config *config);
 /* What PUT ?publicAccessBlock has set: "BlockPublicAcls" and so on. */

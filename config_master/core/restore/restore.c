@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "config_master/core/restore/restore_evidence.h"
 #include "config_master/core/restore/restore_groups.h"
+#include "config_master/core/restore/restore_rebuild.h"
 #include "config_master/core/restore/restore_snapshots.h"
 #include "config_master/core/state/deletions.h"
 #include "config_master/core/state/restore_pause.h"
@@ -55,7 +56,8 @@ struct witness {
 
 struct cm_restore {
     struct uuid cluster;
-    struct cm_state *state; /* of the backup, then the founding one */
+    struct cm_state *state;  /* of the backup, then the founding one */
+    struct cm_state *former; /* of a rebuild, perhaps blank; NULL: there is a backup */
     uint32_t without[BOUND_NODES];
     uint32_t without_count;
     uint64_t claim; /* 0: gathering */
@@ -84,17 +86,13 @@ static void told_release(struct told *told)
     *told = (struct told){0};
 }
 
-enum err cm_restore_new(const struct uuid *cluster, struct slice state, const uint32_t *without,
-                        uint32_t without_count, uint64_t seed, struct cm_restore **ret_restore)
+static struct cm_restore *restore_new(struct cm_state *known, const uint32_t *without,
+                                      uint32_t without_count, uint64_t seed)
 {
     PRE(without_count <= BOUND_NODES);
-    struct cm_state *known = NULL;
-    enum err err = cm_state_restore(state, cluster, UINT64_MAX, &known);
-    if (err != ERR_OK)
-        return err;
     struct cm_restore *restore = mem_calloc(1, sizeof *restore);
     prng_init(&restore->prng, seed);
-    restore->cluster = *cluster;
+    restore->cluster = known->cluster;
     restore->state = known;
     restore->jitter = prng_below(&restore->prng, JITTER);
     if (without_count > 0)
@@ -105,7 +103,30 @@ enum err cm_restore_new(const struct uuid *cluster, struct slice state, const ui
     restore->is_wanted_stale = true;
     map_init(&restore->witnesses);
     map_init(&restore->is_wanted);
-    *ret_restore = restore;
+    return restore;
+}
+
+enum err cm_restore_new(const struct uuid *cluster, struct slice state, const uint32_t *without,
+                        uint32_t without_count, uint64_t seed, struct cm_restore **ret_restore)
+{
+    struct cm_state *known = NULL;
+    enum err err = cm_state_restore(state, cluster, UINT64_MAX, &known);
+    if (err == ERR_OK)
+        *ret_restore = restore_new(known, without, without_count, seed);
+    return err;
+}
+
+enum err cm_rebuild_new(const struct uuid *cluster, struct slice former, const uint32_t *without,
+                        uint32_t without_count, uint64_t seed, struct cm_restore **ret_restore)
+{
+    struct cm_state *old = former.length == 0 ? cm_state_new(cluster) : NULL;
+    enum err err = old != NULL ? ERR_OK : cm_state_restore(former, cluster, UINT64_MAX, &old);
+    if (err != ERR_OK)
+        return err;
+    bool is_trusted = PLANTED(R154_FORMER_MAP_TRUSTED) && former.length > 0;
+    *ret_restore =
+        restore_new(is_trusted ? old : cm_state_new(cluster), without, without_count, seed);
+    (*ret_restore)->former = is_trusted ? cm_state_new(cluster) : old;
     return ERR_OK;
 }
 
@@ -122,6 +143,7 @@ void cm_restore_free(struct cm_restore *restore)
     map_release(&restore->witnesses);
     told_release(&restore->newest);
     cm_state_free(restore->state);
+    cm_state_free(restore->former);
     mem_free(restore->rows);
     mem_free(restore->splits);
     map_release(&restore->is_wanted);
@@ -378,6 +400,9 @@ static bool append_missing(struct cm_restore *restore, uint64_t now_us, struct t
     }
     if (missing > NAMED_MAX)
         text_append(text, "; and %u more", missing - NAMED_MAX);
+    if (missing > 0 && restore->former != NULL)
+        text_append(text, ". Start every node. To give up those that are lost, start again with "
+                          "--without NODE,... (catena server: --master-option without=NODE,...)");
     return missing > 0;
 }
 
@@ -432,6 +457,8 @@ static uint64_t new_founding(struct cm_restore *restore)
     uint64_t most = restore->state->applied;
     if (restore->newest.version > most)
         most = restore->newest.version;
+    if (restore->former != NULL && restore->former->applied > most)
+        most = restore->former->applied;
     size_t cursor = 0;
     const struct witness *witness;
     while ((witness = map_next(&restore->witnesses, &cursor, NULL)) != NULL)
@@ -456,6 +483,14 @@ enum cm_restore_phase cm_restore_step(struct cm_restore *restore, uint64_t now_u
     enum cm_restore_phase phase = restore->claim == 0 ? CM_RESTORE_GATHERING : CM_RESTORE_CLAIMING;
     if (append_missing(restore, now_us, ret_text))
         return phase;
+    if (restore->newest.count == 0 && restore->former != NULL) {
+        char cluster[UUID_TEXT_SIZE];
+        text_append(ret_text,
+                    "no node of cluster %s has reported a map. Start the nodes, with this master's "
+                    "address in --masters; those of another cluster are refused",
+                    uuid_format(&restore->cluster, cluster));
+        return phase;
+    }
     if (restore->newest.count == 0) {
         text_append(ret_text, "no node has reported a map, and the backup alone does not say which "
                               "have the newest data. Start the nodes, and name fewer in --without");
@@ -723,11 +758,14 @@ struct buf *cm_restore_state(struct cm_restore *restore, uint64_t made_ms, uint6
     restore_chains(restore, index, is_newer);
     for (uint32_t i = 0; i < state->bucket_count; i++)
         cm_state_touch_bucket(state, state->buckets[i], index);
+    if (restore->former != NULL)
+        cm_rebuild_adopt(state, restore->former, &restore->prng, made_ms, index);
     cm_evidence_apply(&restore->evidence, &restore->newest.pages[0].u.config, made_ms, state);
     cm_deletions_begin(state, known_version + 1);
     cm_restore_group_epochs(state, index);
     cm_restore_snapshot_gap(state, known_version, index);
-    if (is_forked || cm_evidence_doubts_keys(&restore->evidence, state))
+    if (restore->former == NULL &&
+        (is_forked || cm_evidence_doubts_keys(&restore->evidence, state)))
         cm_pause_keys(state, &restore->prng, index);
     cm_pause_configs(state, index);
     restart_counters(state, index);

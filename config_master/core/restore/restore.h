@@ -1,6 +1,8 @@
 /* Masters from a backup, when a majority of the old ones is lost (D37): what nodes tell -> who is
  * missing -> the state that new masters begin with.
  *
+ * A rebuild is a restore whose backup is blank (R154).
+ *
  * Pure, like the core beside it: heartbeats and stored maps come in, answers and one founding state
  * go out. It leads nothing and grants no lease.
  *
@@ -31,6 +33,10 @@ enum cm_restore_phase {
  * ERR_WRONG_CLUSTER as cm_state_restore(). */
 enum err cm_restore_new(const struct uuid *cluster, struct slice state, const uint32_t *without,
                         uint32_t without_count, uint64_t seed, struct cm_restore **ret_restore);
+/* The same without a backup. `former`: the state in a master's own directory, in the form of a
+ * backup's, or empty. Only its access keys, quotas and bucket configuration are used. */
+enum err cm_rebuild_new(const struct uuid *cluster, struct slice former, const uint32_t *without,
+                        uint32_t without_count, uint64_t seed, struct cm_restore **ret_restore);
 void cm_restore_free(struct cm_restore *restore);
 
 /* Connections of nodes, by node: the newest one counts. */
@@ -48,7 +54,8 @@ enum cm_restore_phase cm_restore_step(struct cm_restore *restore, uint64_t now_u
 
 /* READY: the state as snapshot bytes, a new reference, and its index. Once.
  * made_ms, not 0: when the backup was made. The committed time goes on from there if object lock
- * came later (R55); from the clock of one new master it could free everything at once. */
+ * came later (R55); from the clock of one new master it could free everything at once. For a
+ * rebuild it is the present time. */
 struct buf *cm_restore_state(struct cm_restore *restore, uint64_t made_ms, uint64_t *ret_index);
 /* The same as a state, after that: for what people are to be told. */
 const struct cm_state *cm_restore_result(const struct cm_restore *restore);

@@ -27,16 +27,36 @@ void cm_pause_configs(struct cm_state *state, uint64_t index)
                                index);
 }
 
-void cm_pause_keys(struct cm_state *state, struct prng *prng, uint64_t index)
+void cm_close_bucket(struct cm_state *state, struct cm_bucket *bucket, struct slice config,
+                     uint64_t index)
+{
+    struct text closed;
+    text_init(&closed);
+    paused_close(config, bucket->name, &closed);
+    if (closed.length <= BOUND_BUCKET_CONFIG_BYTES)
+        (void)cm_state_set_bucket_config(state, bucket, slice_of(closed.data, closed.length),
+                                         index);
+    text_release(&closed);
+}
+
+static void put_flag(struct cm_state *state, const char *id, struct prng *prng, uint64_t index)
 {
     char secret[33];
-    if (state->key_count == 0)
-        return;
     unsigned long long high = prng_next(prng);
     text_format(secret, sizeof secret, "%016llx%016llx", high, (unsigned long long)prng_next(prng));
-    const struct wire_access_key key = {.id = slice_of_text(PAUSED_KEYS_ID),
-                                        .secret = slice_of_text(secret)};
+    const struct wire_access_key key = {.id = slice_of_text(id), .secret = slice_of_text(secret)};
     (void)cm_state_put_key(state, &key, index);
+}
+
+void cm_pause_keys(struct cm_state *state, struct prng *prng, uint64_t index)
+{
+    if (state->key_count > 0)
+        put_flag(state, PAUSED_KEYS_ID, prng, index);
+}
+
+void cm_close_s3(struct cm_state *state, struct prng *prng, uint64_t index)
+{
+    put_flag(state, PAUSED_S3_ID, prng, index);
 }
 
 bool cm_keys_are_paused(const struct cm_state *state)
@@ -54,8 +74,18 @@ unsigned cm_bucket_paused(const struct cm_bucket *bucket)
 void cm_pause_print(const struct cm_state *state, struct text *text)
 {
     uint32_t buckets = 0;
-    for (uint32_t i = 0; state->founding != 0 && i < state->bucket_count; i++)
-        buckets += cm_bucket_paused(state->buckets[i]) != 0 ? 1 : 0;
+    uint32_t closed = 0;
+    for (uint32_t i = 0; state->founding != 0 && i < state->bucket_count; i++) {
+        unsigned kinds = cm_bucket_paused(state->buckets[i]);
+        buckets += (kinds & ~(1u << PAUSED_S3)) != 0 ? 1 : 0;
+        closed += (kinds & 1u << PAUSED_S3) != 0 ? 1 : 0;
+    }
+    if (closed > 0 || cm_state_key(state, slice_of_text(PAUSED_S3_ID)) != NULL)
+        text_append(text,
+                    "S3 is closed since the masters were rebuilt (%u of %u buckets): set access "
+                    "keys, policies and default encryption again, then open it with `catena admin "
+                    "restore-confirm`. ",
+                    closed, state->bucket_count);
     bool has_keys = cm_keys_are_paused(state);
     if (buckets == 0 && !has_keys)
         return;

@@ -13,6 +13,12 @@ struct text;
  * size limit of configurations; keys stay valid if the table of keys is full. */
 void cm_pause_configs(struct cm_state *state, uint64_t index);
 void cm_pause_keys(struct cm_state *state, struct prng *prng, uint64_t index);
+/* R155. The bucket gets `config`, closed; one that exceeds a size limit changes nothing. Call
+ * cm_pause_configs() afterwards. */
+void cm_close_bucket(struct cm_state *state, struct cm_bucket *bucket, struct slice config,
+                     uint64_t index);
+/* R155: closes the requests that name no bucket. */
+void cm_close_s3(struct cm_state *state, struct prng *prng, uint64_t index);
 
 bool cm_keys_are_paused(const struct cm_state *state);
 /* The set of kinds (base/paused.h) that are paused in the bucket. */

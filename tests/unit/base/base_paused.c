@@ -28,7 +28,7 @@ START_TEST(confirming_gives_back_the_same_document)
     struct slice document = DOCUMENT(PUBLIC TAGS RULE POLICY);
     ck_assert(paused_begin(document, "b", PAUSED_ALL, &first));
     ck_assert_uint_eq(paused_kinds(bytes_of(&first)),
-                      PAUSED_ALL & ~(1u << PAUSED_ACLS | 1u << PAUSED_SCHEDULES));
+                      PAUSED_ALL & ~(1u << PAUSED_ACLS | 1u << PAUSED_SCHEDULES | 1u << PAUSED_S3));
     ck_assert(slice_equal(paused_section(bytes_of(&first), PAUSED_POLICY), slice_of_text("{}")));
     ck_assert(paused_end(bytes_of(&first), "b", PAUSED_ALL, true, &second));
     ck_assert(slice_equal(bytes_of(&second), document));
@@ -75,7 +75,61 @@ START_TEST(other_bytes_are_left_alone)
 }
 END_TEST
 
+/* `second` becomes the document of a closed bucket, and `first` is empty. */
+static void close_bucket(struct slice document)
+{
+    paused_close(document, "b", &first);
+    ck_assert(paused_begin(bytes_of(&first), "b", PAUSED_ALL, &second));
+    text_clear(&first);
+}
+
+static bool denies_everything(const struct text *document)
+{
+    return !paused_is_replaced(bytes_of(document), "b", PAUSED_POLICY);
+}
+
+START_TEST(a_closed_bucket_denies_everything_until_it_is_opened)
+{
+    close_bucket(DOCUMENT(TAGS));
+    ck_assert(denies_everything(&second));
+    ck_assert(!paused_end(bytes_of(&second), "b", PAUSED_ALL, false, &first));
+    ck_assert(paused_end(bytes_of(&second), "b", PAUSED_ALL, true, &first));
+    ck_assert(slice_equal(bytes_of(&first), DOCUMENT(TAGS)));
+    release();
+}
+END_TEST
+
+START_TEST(neither_discarding_its_policy_nor_opening_without_it_lifts_the_denial)
+{
+    close_bucket(DOCUMENT(POLICY));
+    ck_assert(paused_end(bytes_of(&second), "b", PAUSED_ALL, false, &first));
+    ck_assert_uint_eq(paused_kinds(bytes_of(&first)), 1u << PAUSED_S3);
+    ck_assert(denies_everything(&first));
+    text_clear(&first);
+    ck_assert(paused_end(bytes_of(&second), "b", 1u << PAUSED_S3, true, &first));
+    ck_assert_uint_eq(paused_kinds(bytes_of(&first)), 1u << PAUSED_POLICY);
+    ck_assert(denies_everything(&first));
+    release();
+}
+END_TEST
+
+START_TEST(a_policy_and_lifecycle_rules_wait_only_in_a_closed_bucket)
+{
+    close_bucket(slice_of(NULL, 0));
+    for (unsigned number = 1; number < PAUSED_OFFSET; number++) {
+        bool waits = number == 4 || number == 11;
+        ck_assert_uint_eq(paused_place(bytes_of(&second), number),
+                          number + (waits ? PAUSED_OFFSET : 0));
+        ck_assert_uint_eq(paused_place(DOCUMENT(PAUSED_RULE), number), number);
+    }
+    release();
+}
+END_TEST
+
 SUITE_MAIN("base_paused", confirming_gives_back_the_same_document,
            discarding_leaves_the_other_sections,
            a_second_pause_does_not_take_the_stand_in_for_the_policy,
-           what_an_older_gateway_set_during_the_pause_stays, other_bytes_are_left_alone)
+           what_an_older_gateway_set_during_the_pause_stays, other_bytes_are_left_alone,
+           a_closed_bucket_denies_everything_until_it_is_opened,
+           neither_discarding_its_policy_nor_opening_without_it_lifts_the_denial,
+           a_policy_and_lifecycle_rules_wait_only_in_a_closed_bucket)

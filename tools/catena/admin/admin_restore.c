@@ -5,6 +5,8 @@
 #include <string.h>
 
 #include "base/paused.h"
+#include "base/sections.h"
+#include "tools/shared/bucket_document.h"
 #include "tools/shared/json.h"
 
 enum { TRIES = 32 };
@@ -15,6 +17,7 @@ static const char *const effects[PAUSED_KINDS] = {
     [PAUSED_PUBLIC] = "anyone may read or list the bucket",
     [PAUSED_ACLS] = "this decides whether ACLs may make objects public",
     [PAUSED_SCHEDULES] = "these schedules take snapshots, and delete those that they do not keep",
+    [PAUSED_S3] = "S3 serves this bucket",
 };
 
 struct review {
@@ -22,6 +25,7 @@ struct review {
     bool is_confirmed; /* false: discarded */
     bool is_acting;    /* --yes */
     bool with_keys;
+    bool with_s3; /* the requests that name no bucket */
     unsigned kinds;
     const char *bucket; /* NULL: all */
     unsigned count;     /* of the items shown */
@@ -40,6 +44,13 @@ static enum cli_exit take_operands(struct review *review)
         if (strcmp(kind, paused_name((enum paused_kind)i)) == 0)
             review->kinds = 1u << i;
     review->with_keys = review->is_confirmed && review->bucket == NULL && (is_all || is_keys);
+    if (review->kinds == 1u << PAUSED_S3 && !review->is_confirmed)
+        return cli_error(cli, CLI_USAGE,
+                         "admin restore-discard: S3 is opened with `catena admin restore-confirm`");
+    if (review->kinds == 1u << PAUSED_S3) /* a paused policy would keep the bucket closed */
+        review->kinds |= 1u << PAUSED_POLICY;
+    review->with_s3 =
+        review->is_confirmed && review->bucket == NULL && (review->kinds & 1u << PAUSED_S3) != 0;
     if (is_keys && !review->is_confirmed)
         return cli_error(cli, CLI_USAGE,
                          "admin restore-discard: remove access keys one by one with `catena admin "
@@ -50,7 +61,7 @@ static enum cli_exit take_operands(struct review *review)
         return cli_error(
             cli, CLI_USAGE,
             "admin %s: \"%s\" is not one of all, lifecycle, policy, public, acls, schedules%s",
-            cli->operands[0], kind, review->is_confirmed ? ", keys" : "");
+            cli->operands[0], kind, review->is_confirmed ? ", keys, s3" : "");
     return CLI_OK;
 }
 
@@ -79,10 +90,27 @@ static void print_indented(struct slice bytes)
     text_release(&text);
 }
 
+/* The two protections whose absence no request would reveal. */
+static const char *describe_protection(struct slice document, const char *bucket)
+{
+    struct sections parts;
+    (void)sections_split(document, &parts);
+    bool has_policy = paused_is_replaced(document, bucket, PAUSED_POLICY)
+                          ? parts.at[GW_SECTION_POLICY].data != NULL
+                          : paused_section(document, PAUSED_POLICY).data != NULL;
+    if (parts.at[GW_SECTION_ENCRYPTION].data != NULL)
+        return has_policy ? "with a policy, and with default encryption"
+                          : "WITHOUT a policy, and with default encryption";
+    return has_policy ? "with a policy, and WITHOUT default encryption"
+                      : "WITHOUT a policy, and WITHOUT default encryption";
+}
+
 static void show_section(struct review *review, const char *bucket, struct slice document,
                          enum paused_kind kind)
 {
     struct slice bytes = kind == PAUSED_PUBLIC ? slice_of("", 0) : paused_section(document, kind);
+    if (kind == PAUSED_S3)
+        bytes = slice_of_text(describe_protection(document, bucket));
     bool is_replaced = paused_is_replaced(document, bucket, kind);
     review->count++;
     if (review->cli->is_json) {
@@ -113,6 +141,8 @@ static enum catena_status review_once(struct review *review, const char *bucket,
         return status;
     struct slice document = slice_of(bytes, length);
     unsigned kinds = paused_kinds(document) & review->kinds;
+    if (!review->is_confirmed)
+        kinds &= ~(1u << PAUSED_S3);
     for (unsigned kind = 0; kind < PAUSED_KINDS && is_first; kind++)
         if ((kinds & 1u << kind) != 0)
             show_section(review, bucket, document, (enum paused_kind)kind);
@@ -166,12 +196,13 @@ static void show_keys(struct review *review, const struct catena_access_keys *ke
         json_array(&review->json, "access_keys");
     } else if (is_text) {
         (void)printf("keys: if confirmed, these are valid with the secrets and rights of the "
-                     "backup.\n  First revoke, rotate or restrict those that changed after it "
+                     "backup, or of the old master.\n  First revoke, rotate or restrict those that "
+                     "changed after it "
                      "(catena admin key).\n");
     }
     for (size_t i = 0; i < keys->count; i++) {
         const char *id = keys->items[i].id;
-        if (strcmp(id, PAUSED_KEYS_ID) == 0)
+        if (strcmp(id, PAUSED_KEYS_ID) == 0 || strcmp(id, PAUSED_S3_ID) == 0)
             continue;
         if (is_json)
             json_text(&review->json, NULL, id);
@@ -184,19 +215,45 @@ static void show_keys(struct review *review, const struct catena_access_keys *ke
     }
 }
 
+static void show_s3(struct review *review)
+{
+    review->count++;
+    if (review->cli->is_json) {
+        json_object(&review->json, NULL);
+        json_text(&review->json, "kind", paused_name(PAUSED_S3));
+        json_end(&review->json);
+    } else if (!review->cli->is_quiet) {
+        (void)printf(
+            "s3: if confirmed, S3 opens. After a rebuild of the masters these are lost, or "
+            "as old as the old master's directory.\n  Set them first: %s.\n",
+            PAUSED_NOT_ON_NODES);
+    }
+}
+
+static bool has_key(const struct catena_access_keys *keys, const char *id)
+{
+    for (size_t i = 0; i < keys->count; i++)
+        if (strcmp(keys->items[i].id, id) == 0)
+            return true;
+    return false;
+}
+
 static enum cli_exit review_keys(struct review *review)
 {
     struct catena_access_keys keys = {0};
     struct catena_client *client = review->cli->client;
     enum catena_status status = catena_access_keys_get(client, false, 0, &keys);
-    bool are_paused = false;
-    for (size_t i = 0; i < keys.count; i++)
-        are_paused = are_paused || strcmp(keys.items[i].id, PAUSED_KEYS_ID) == 0;
+    bool are_paused = review->with_keys && has_key(&keys, PAUSED_KEYS_ID);
+    bool is_closed = review->with_s3 && has_key(&keys, PAUSED_S3_ID);
     if (are_paused)
         show_keys(review, &keys);
+    if (is_closed)
+        show_s3(review);
     catena_access_keys_release(&keys);
     if (are_paused && review->is_acting)
         status = catena_access_key_revoke(client, PAUSED_KEYS_ID);
+    if (is_closed && review->is_acting && status == CATENA_OK)
+        status = catena_access_key_revoke(client, PAUSED_S3_ID);
     if (status != CATENA_OK)
         return cli_status_error(review->cli, status, NULL, "admin restore-confirm: access keys");
     return CLI_OK;
@@ -246,7 +303,7 @@ static enum cli_exit run(struct cli *cli, bool is_confirmed)
     }
     if (review.kinds != 0)
         exit = review_buckets(&review);
-    if (exit == CLI_OK && review.with_keys)
+    if (exit == CLI_OK && (review.with_keys || review.with_s3))
         exit = review_keys(&review);
     if (exit == CLI_OK)
         print_result(&review);

@@ -51,6 +51,7 @@ static struct gw_rules rules_of(const struct s3 *s3, const struct gw_bucket_term
                      [GW_POLICY_OF_SESSION] = s3->session_policy},
         .granted = s3->key == NULL ? GW_RIGHT_NONE : gw_key_right(s3->key, bucket),
         .is_closed = terms != NULL && terms->is_closed,
+        .awaits_review = terms != NULL && terms->awaits_review,
     };
 }
 
@@ -537,6 +538,7 @@ void s3_judge(struct s3 *s3)
         s3_fail_status(s3, status);
         return;
     }
+    keep_terms(s3, terms);
     s3->must_judge_document = needs_document(s3, terms);
     enum gw_verdict verdict =
         s3->must_judge_document ? GW_VERDICT_ALLOW : decide_route(s3, terms, NULL);
@@ -545,7 +547,6 @@ void s3_judge(struct s3 *s3)
         name_denied_action(s3, terms);
         s3_fail(s3, denial(s3), NULL);
     }
-    keep_terms(s3, terms);
 }
 
 enum s3_error s3_judge_complete(struct s3 *s3)

@@ -192,6 +192,7 @@ static void decide(struct inquiry *inquiry, const struct gw_policy *key_policy,
                      [GW_POLICY_OF_BUCKET] = terms == NULL ? NULL : terms->policy},
         .granted = (enum gw_right)grant->right,
         .is_closed = terms != NULL && terms->is_closed,
+        .awaits_review = terms != NULL && terms->awaits_review,
     };
     struct gw_policy_budget budget = {0};
     question.query = &query;

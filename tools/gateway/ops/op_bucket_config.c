@@ -168,7 +168,8 @@ void op_get_bucket_section(struct s3 *s3)
         s3_fail_status(s3, status);
         return;
     }
-    struct slice bytes = gw_bucket_config_section(config, kind->section);
+    struct slice bytes =
+        gw_bucket_config_section(config, gw_bucket_config_place(config, kind->section));
     if (bytes.data == NULL && kind->check == NULL) {
         respond_setting(s3);
     } else if (bytes.data == NULL) {

@@ -21,7 +21,8 @@ static bool load(struct s3 *s3, struct gw_bucket_config **ret_config, struct sli
         s3_fail_status(s3, status);
         return false;
     }
-    *ret_policy = gw_bucket_config_section(*ret_config, GW_SECTION_POLICY);
+    *ret_policy = gw_bucket_config_section(*ret_config,
+                                           gw_bucket_config_place(*ret_config, GW_SECTION_POLICY));
     if (ret_policy->data != NULL)
         return true;
     gw_bucket_config_drop(*ret_config);

@@ -1,5 +1,6 @@
 /* Answers: headers that every answer has, XML, errors. */
 #include "tools/gateway/response/respond.h"
+#include "base/paused.h"
 
 #include <stdlib.h>
 
@@ -45,6 +46,8 @@ bool s3_is_over_budget(const struct s3 *s3)
 
 const char *s3_message(const struct s3 *s3, enum s3_error error)
 {
+    if (error == S3_AccessDenied && s3->terms != NULL && s3->terms->awaits_review)
+        return PAUSED_S3_MESSAGE;
     return error == S3_AccessDenied && s3_is_over_budget(s3) ? GW_POLICY_BUDGET_MESSAGE
                                                              : s3_error_message(error);
 }

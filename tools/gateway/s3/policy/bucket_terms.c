@@ -31,8 +31,9 @@ struct gw_bucket_terms *gw_bucket_terms_of(const char *bucket,
     bool blocks_acls = gw_bucket_config_blocks(config, "BlockPublicAcls");
     bool is_encrypted = gw_bucket_config_section(config, GW_SECTION_ENCRYPTION).data != NULL;
     bool blocks_sse_c = gw_encryption_blocks_sse_c(gw_bucket_config_encryption(config));
-    if (policy.data == NULL && !is_public && !has_acls && !blocks_acls && !is_encrypted &&
-        !blocks_sse_c)
+    bool awaits_review = gw_bucket_config_is_closed(config);
+    if (policy.data == NULL && !awaits_review && !is_public && !has_acls && !blocks_acls &&
+        !is_encrypted && !blocks_sse_c)
         return NULL;
     struct gw_bucket_terms *terms = gw_zalloc(sizeof *terms);
     atomic_init(&terms->references, 1);
@@ -42,8 +43,10 @@ struct gw_bucket_terms *gw_bucket_terms_of(const char *bucket,
     terms->blocks_acls = blocks_acls;
     terms->is_encrypted = is_encrypted;
     terms->blocks_sse_c = blocks_sse_c;
-    terms->is_closed = policy.data != NULL && gw_policy_read(policy, bucket, GW_ACCOUNT,
-                                                             &terms->policy, &problem) != S3_OK;
+    terms->awaits_review = awaits_review;
+    terms->is_closed =
+        awaits_review || (policy.data != NULL && gw_policy_read(policy, bucket, GW_ACCOUNT,
+                                                                &terms->policy, &problem) != S3_OK);
     terms->is_restricted = gw_bucket_config_restricts_all(config) ||
                            (gw_bucket_config_blocks(config, "RestrictPublicBuckets") &&
                             terms->policy != NULL && gw_policy_is_public(terms->policy));

@@ -15,6 +15,7 @@ struct gw_bucket_terms {
     atomic_uint references;
     struct gw_policy *policy; /* NULL: none */
     bool is_closed;           /* there is a policy that this release cannot read: it may deny */
+    bool awaits_review;       /* is_closed by a rebuild of the masters instead (R155) */
     bool is_public;           /* everybody may read and list */
     bool has_acls;            /* those of objects count: each says whether everybody may read it */
     bool is_listed;           /* everybody may list */

@@ -18,10 +18,33 @@ static const cJSON *find_statement(const struct gw_policy *policy,
     return gw_policy_find_statement(policy, &of_version);
 }
 
-/* A bucket's policy cannot keep its owners from reading or replacing it. */
+/* Of the settings that only the masters store. Versioning and object lock are not among them. */
+static bool is_setting(const char *action)
+{
+    static const char *const settings[] = {
+        "BucketAcl",
+        "BucketCORS",
+        "BucketLocation",
+        "BucketNotification",
+        "BucketOwnershipControls",
+        "BucketPublicAccessBlock",
+        "BucketTagging",
+        "BucketWebsite",
+        "EncryptionConfiguration",
+        "LifecycleConfiguration",
+    };
+    for (size_t i = 0; i < sizeof settings / sizeof settings[0]; i++)
+        if (strstr(action, settings[i]) != NULL)
+            return true;
+    return false;
+}
+
+/* A bucket's policy cannot keep its owners from reading or replacing it. Nor does a rebuild of the
+ * masters keep them from setting again what was lost. */
 bool gw_rules_consult_bucket(const struct gw_rules *rules, const char *action)
 {
-    return rules->granted < GW_RIGHT_OWNER || strstr(action, "BucketPolicy") == NULL;
+    return rules->granted < GW_RIGHT_OWNER || (strstr(action, "BucketPolicy") == NULL &&
+                                               !(rules->awaits_review && is_setting(action)));
 }
 
 struct gw_decision gw_decide(const struct gw_rules *rules,

@@ -21,7 +21,8 @@ enum gw_policy_kind {
 struct gw_rules {
     const struct gw_policy *policies[GW_POLICY_KINDS]; /* borrowed; NULL: none */
     enum gw_right granted;
-    bool is_closed; /* the bucket's policy cannot be read */
+    bool is_closed;     /* the bucket's policy cannot be read */
+    bool awaits_review; /* as in struct gw_bucket_terms */
 };
 
 struct gw_decision {
