@@ -25,6 +25,8 @@ enum {
     UP_NO_GATEWAY,
     UP_GATEWAY_LISTEN,
     UP_TLS_ONLY,
+    UP_REBUILD_MASTERS,
+    UP_WITHOUT,
 };
 
 static const struct cli_option options[] = {
@@ -42,6 +44,10 @@ static const struct cli_option options[] = {
     {"tls-only", 0, NULL,
      "make masters and nodes refuse plaintext connections; an existing cluster must be stopped "
      "first"},
+    {"rebuild-masters", 0, NULL,
+     "replace the lost or rolled-back masters of a stopped cluster from its nodes"},
+    {"without", 0, "NODE,...",
+     "with --rebuild-masters: do not wait for these nodes, which are lost"},
 };
 
 /* Pids of node workers and the masters' own, as the cluster tells them. */
@@ -217,6 +223,8 @@ static enum cli_exit prepare(struct up *up, const char *dir)
     char *file = cli_format("%s/cluster.json", dir);
     bool is_ours = access(file, F_OK) == 0;
     free(file);
+    if (!is_ours && cli->values[UP_REBUILD_MASTERS] != NULL)
+        return cli_error(cli, CLI_FAILED, "--rebuild-masters: %s holds no cluster", dir);
     if (!is_ours && !is_empty_directory(dir))
         return cli_error(cli, CLI_FAILED,
                          "%s holds something else (no cluster.json): choose an empty directory",
@@ -255,7 +263,8 @@ static enum cli_exit make_log_directory(const struct up *up)
 
 static bool wants_gateway(struct up *up)
 {
-    return up->cli->values[UP_NO_GATEWAY] == NULL && local_cluster_gateway(&up->cluster) != NULL;
+    return up->cli->values[UP_NO_GATEWAY] == NULL && !up->has_paused_keys &&
+           local_cluster_gateway(&up->cluster) != NULL;
 }
 
 static enum cli_exit bring_up_gateway(struct up *up, size_t *started)
@@ -294,7 +303,10 @@ static enum cli_exit bring_up(struct up *up, const char *dir, uint32_t wait_ms)
     size_t started = 0;
     struct catena_cluster *view = NULL;
     up->deadline_ms = clock_ms() + wait_ms;
-    exit = local_start_missing(up->cli, &up->cluster, up->binaries, &started);
+    if (up->cli->values[UP_REBUILD_MASTERS] != NULL)
+        exit = up_rebuild_masters(up, up->cli->values[UP_WITHOUT]);
+    if (exit == CLI_OK)
+        exit = local_start_missing(up->cli, &up->cluster, up->binaries, &started);
     if (exit == CLI_OK)
         exit = up_wait_until_it_serves(up, &view);
     up_end_waiting_line(up);
@@ -322,6 +334,8 @@ static enum cli_exit run(struct cli *cli)
     const char *dir = cli->values[UP_DIR];
     if (dir == NULL || dir[0] == '\0')
         return cli_error(cli, CLI_USAGE, "--dir DIR is missing");
+    if (cli->values[UP_WITHOUT] != NULL && cli->values[UP_REBUILD_MASTERS] == NULL)
+        return cli_error(cli, CLI_USAGE, "--without needs --rebuild-masters");
     if (cli->values[UP_STATUS] != NULL)
         return up_show_status(cli, dir);
     if (cli->values[UP_WAIT] != NULL && !cli_parse_duration_ms(cli->values[UP_WAIT], &wait_ms))

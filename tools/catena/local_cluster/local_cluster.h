@@ -35,6 +35,8 @@ struct local_process {
     bool is_new;     /* planned by this command */
     bool has_ended;  /* it was started by this command, and has ended with end_status */
     int end_status;
+    bool is_held;           /* local_start_missing() leaves it stopped */
+    const char *options[4]; /* for its start by this command, up to a NULL; borrowed */
 };
 
 struct local_cluster {

@@ -120,6 +120,8 @@ static enum cli_exit start_process(const struct cli *cli, struct local_cluster *
         arguments[count++] = "--stand-by=false";
     if (!is_node && !cluster->is_founded)
         arguments[count++] = "--bootstrap";
+    for (size_t i = 0; process->options[i] != NULL; i++)
+        arguments[count++] = (char *)process->options[i];
     char *certificate = local_certificate(cluster, process);
     if (cluster->tls != LOCAL_PLAIN) {
         arguments[count++] = "--certificate";
@@ -192,7 +194,7 @@ enum cli_exit local_start_missing(const struct cli *cli, struct local_cluster *c
     enum cli_exit exit = CLI_OK;
     for (size_t i = 0; i < cluster->count && exit == CLI_OK; i++) {
         struct local_process *process = &cluster->processes[i];
-        if (process->role == LOCAL_GATEWAY || local_process_is_alive(process))
+        if (process->role == LOCAL_GATEWAY || process->is_held || local_process_is_alive(process))
             continue;
         exit = wait_for_remains(cli, cluster, process);
         if (exit == CLI_OK)

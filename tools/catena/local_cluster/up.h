@@ -16,6 +16,7 @@ struct up {
     uint64_t deadline_ms;
     const char *waits_for; /* for the message when time is up, and the line on the terminal */
     bool is_told;          /* a waiting line was printed */
+    bool has_paused_keys;  /* a rebuild has taken them from the old master */
 };
 
 /* ---- up_wait.c ---- */
@@ -25,6 +26,15 @@ void up_wait_for(struct up *up, const char *what);
 void up_end_waiting_line(struct up *up);
 /* Until every chain serves, and a while longer until all have their replicas. Prints the error. */
 enum cli_exit up_wait_until_it_serves(struct up *up, struct catena_cluster **ret_cluster);
+
+/* Until a master leads. Prints the error. */
+enum cli_exit up_wait_for_leader(struct up *up);
+
+/* ---- up_rebuild.c ---- */
+
+/* Starts the nodes of a stopped cluster, rebuilds one master from them, and replaces the others.
+ * `without`: lost nodes, or NULL. Prints the error. */
+enum cli_exit up_rebuild_masters(struct up *up, const char *without);
 
 /* ---- up_print.c ---- */
 

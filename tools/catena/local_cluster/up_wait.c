@@ -143,12 +143,31 @@ static enum cli_exit look_why(const struct up *up)
                      revoked, up->certificate);
 }
 
-enum cli_exit up_wait_until_it_serves(struct up *up, struct catena_cluster **ret_cluster)
+static bool connect_client(struct up *up)
 {
     struct catena_options open = CATENA_OPTIONS_INIT;
     open.masters = up->cluster.master_list;
     open.timeout_ms = 2000;
     open.certificate = up->certificate;
+    return up->cli->client != NULL || catena_open(&open, &up->cli->client) == CATENA_OK;
+}
+
+enum cli_exit up_wait_for_leader(struct up *up)
+{
+    enum cli_exit exit = CLI_OK;
+    bool has_leader = false;
+    while (!has_leader && (exit = watch_children(up)) == CLI_OK) {
+        struct catena_cluster *cluster = NULL;
+        has_leader = connect_client(up) &&
+                     catena_cluster_get(up->cli->client, &cluster) == CATENA_OK &&
+                     view_health(cluster).has_leader;
+        catena_cluster_free(cluster);
+    }
+    return exit;
+}
+
+enum cli_exit up_wait_until_it_serves(struct up *up, struct catena_cluster **ret_cluster)
+{
     bool is_asked = false;
     uint64_t serves_since = 0;
     up_wait_for(up, "a master to answer");
@@ -156,7 +175,7 @@ enum cli_exit up_wait_until_it_serves(struct up *up, struct catena_cluster **ret
         enum cli_exit exit = watch_children(up);
         if (exit != CLI_OK)
             return exit;
-        if (up->cli->client == NULL && catena_open(&open, &up->cli->client) != CATENA_OK) {
+        if (!connect_client(up)) {
             exit = look_why(up);
             if (exit != CLI_OK)
                 return exit;

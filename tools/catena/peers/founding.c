@@ -110,18 +110,19 @@ const struct greeting *founding_find_master(const struct survey *survey, const s
 /* --restore may have been left among the options, or given to every host. */
 static enum founding_action decide_restore(const struct founding_facts *facts, struct text *why)
 {
+    const char *option = facts->wants_rebuild ? "--rebuild-masters" : "--restore";
     if (facts->state->phase != HOST_MEMBER) {
-        text_append(
-            why,
-            "--restore needs a data directory of the cluster: use it on a host that still has one");
+        text_append(why,
+                    "%s needs a data directory of the cluster: use it on a host that still has one",
+                    option);
         return FOUNDING_REFUSE;
     }
     const struct greeting *other = founding_find_master(facts->survey, &facts->state->cluster);
     if (other != NULL) {
         text_append(why,
-                    "--restore: %s still runs a master. If most masters work, leave out "
-                    "--restore; otherwise stop that host and move its master/ directory aside",
-                    other->state.name);
+                    "%s: %s still runs a master. If most masters work, leave out "
+                    "%s; otherwise stop that host and move its master/ directory aside",
+                    option, other->state.name, option);
         return FOUNDING_REFUSE;
     }
     if (!facts->has_listened)
@@ -135,7 +136,8 @@ static enum founding_action decide_resume(const struct founding_facts *facts, st
     if (facts->has_master || !was_always_alone)
         return FOUNDING_RESUME;
     text_append(why, "no directory holds the master of this cluster: mount the missing disk, or if "
-                     "it is lost, start once with --restore DIR/master.backup");
+                     "it is lost, start once with --restore DIR/master.backup (without a backup: "
+                     "--rebuild-masters)");
     return FOUNDING_REFUSE;
 }
 
@@ -149,7 +151,7 @@ enum founding_action founding_decide(const struct founding_facts *facts,
                            survey, &state->cluster, survey->list.count / 2 + 1,
                            "the data directories are not of the cluster of most listed hosts", why))
         return FOUNDING_REFUSE;
-    if (facts->wants_restore && !facts->has_master)
+    if (facts->wants_rebuild || (facts->wants_restore && !facts->has_master))
         return decide_restore(facts, why);
     if (state->phase == HOST_MEMBER)
         return decide_resume(facts, why);

@@ -18,6 +18,7 @@ struct founding_facts {
     bool has_served;    /* the directories say that their cluster has had chains */
     bool has_listened;  /* for long enough that a member which lists this host has greeted it */
     bool wants_restore; /* --restore */
+    bool wants_rebuild; /* --rebuild-masters, which also replaces a master that is there */
 };
 
 enum founding_action {

@@ -163,6 +163,37 @@ bool host_restore_is_offered(const char *home)
     return master_has(home, "restore-offered");
 }
 
+static const char *rebuilt_path(const struct peers_disk *disk, char path[PATH_MAX])
+{
+    return text_format(path, PATH_MAX, "%s/host/rebuilt", disk->directory);
+}
+
+bool host_is_rebuilt(const struct peers_options *options)
+{
+    char path[PATH_MAX];
+    for (size_t i = 0; i < options->disk_count; i++)
+        if (access(rebuilt_path(&options->disks[i], path), F_OK) == 0)
+            return true;
+    return master_has(options->home, "rebuilt");
+}
+
+bool host_note_rebuilt(const struct peers_options *options)
+{
+    char path[PATH_MAX];
+    bool is_stored = false;
+    for (size_t i = 0; i < options->disk_count && master_has(options->home, "rebuilt"); i++)
+        if (file_write(rebuilt_path(&options->disks[i], path), slice_of_text("")) == ERR_OK)
+            is_stored = true;
+    return is_stored;
+}
+
+void host_forget_rebuilt(const struct peers_options *options)
+{
+    char path[PATH_MAX];
+    for (size_t i = 0; i < options->disk_count; i++)
+        (void)unlink(rebuilt_path(&options->disks[i], path));
+}
+
 void host_master_advise(const struct peers_options *options, struct text *text)
 {
     text_append(text,

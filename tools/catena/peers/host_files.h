@@ -30,6 +30,13 @@ bool host_master_is_corrupt(const char *home);
  * that option an order, and not left over from an earlier restore. */
 void host_restore_offer(const struct peers_options *options, bool is_master_corrupt);
 bool host_restore_is_offered(const char *home);
+/* True if the masters were rebuilt here, and every start since has had --rebuild-masters: the
+ * option is left over. Every directory records that, because the master's may be lost next. */
+bool host_is_rebuilt(const struct peers_options *options);
+/* True once the master has finished its rebuild and a directory has recorded it. */
+bool host_note_rebuilt(const struct peers_options *options);
+/* At a start without that option. */
+void host_forget_rebuilt(const struct peers_options *options);
 /* For a corrupt master while no other has a quorum: appends what is at stake, and the command. */
 void host_master_advise(const struct peers_options *options, struct text *text);
 /* Renames master/ to master.damaged/, unless a process has it. Deletes nothing. */

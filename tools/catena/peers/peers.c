@@ -5,6 +5,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "base/daemon/log.h"
 #include "base/system/clock.h"
 #include "base/system/host.h"
 #include "base/system/listener.h"
@@ -85,6 +86,21 @@ static bool start_greeter(struct peers *peers, struct text *why)
     return peers->greeter != NULL;
 }
 
+static bool is_rebuild_ordered(const struct peers_options *options)
+{
+    if (!options->wants_rebuild) {
+        host_forget_rebuilt(options);
+        return false;
+    }
+    if (!host_is_rebuilt(options))
+        return true;
+    (void)host_note_rebuilt(options); /* a master that starts without the option forgets it */
+    log_warning("rebuild_ignored",
+                "text=\"the masters have been rebuilt: remove --rebuild-masters "
+                "(CATENA_REBUILD_MASTERS). To rebuild them again, first start once without it\"");
+    return false;
+}
+
 struct peers *peers_open(const struct peers_options *options, struct text *why)
 {
     struct peers *peers = mem_calloc(1, sizeof *peers);
@@ -97,6 +113,8 @@ struct peers *peers_open(const struct peers_options *options, struct text *why)
     peers->is_master_corrupt = host_master_is_corrupt(options->home);
     peers->wants_restore = options->restore != NULL &&
                            (!peers->is_master_corrupt || host_restore_is_offered(options->home));
+    if (is_rebuild_ordered(options))
+        peers->wants_restore = true;
     if (!parse_options(options, &peers->survey.list, &peers->advertised, why) ||
         !host_state_load(options, &peers->state, why) ||
         (options->secret != NULL && !start_greeter(peers, why))) {

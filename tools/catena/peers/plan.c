@@ -120,7 +120,11 @@ static void fill_master(struct peers *peers, struct peers_plan *plan)
     /* R70: if the directory vanishes later, the master must not start again with an empty log. */
     if (!peers->is_master_initialized)
         peers->is_master_initialized = host_master_is_initialized(peers->options->home);
-    if (peers->is_master_initialized)
+    /* Unlike a restore, a rebuild gives up no node by itself: nothing else knows what it holds. */
+    plan->is_restoring = peers->wants_restore && peers->options->wants_rebuild;
+    if (plan->is_restoring)
+        add(peers, master, "--rebuild", NULL);
+    if (peers->is_master_initialized || plan->is_restoring)
         return;
     if (peers->state.phase == HOST_FOUNDING)
         add(peers, master, "--bootstrap", NULL);

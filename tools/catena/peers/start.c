@@ -113,6 +113,7 @@ static enum peers_outcome enter_cluster(struct peers *peers, bool has_listened,
         .has_served = peers->options->has_served,
         .has_listened = has_listened,
         .wants_restore = peers->wants_restore,
+        .wants_rebuild = peers->wants_restore && peers->options->wants_rebuild,
     };
     const struct greeting *member = NULL;
     enum founding_action action = founding_decide(&facts, &member, why);

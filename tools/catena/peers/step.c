@@ -319,6 +319,8 @@ enum peers_outcome peers_step(struct peers *peers, struct catena_client *client,
 {
     enum peers_outcome outcome = PEERS_WAITING;
     watch_master(peers);
+    if (peers->wants_restore && peers->options->wants_rebuild && host_note_rebuilt(peers->options))
+        peers->wants_restore = false;
     if (peers->greeter != NULL) {
         greeter_get_survey(peers->greeter, &peers->survey);
         warn_about_hosts(peers);
@@ -331,7 +333,7 @@ enum peers_outcome peers_step(struct peers *peers, struct catena_client *client,
         outcome = reconcile(peers, client, view, why);
     else if (peers->master_id == 0 && peers->state.last_master_id != 0)
         text_append(why, "the masters. This host's master is missing: mount its disk, or use "
-                         "--restore if most masters are lost");
+                         "--restore or --rebuild-masters if most masters are lost");
     else
         text_append(why, "the masters");
     if (view == NULL && peers->is_master_corrupt) {

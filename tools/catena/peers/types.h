@@ -27,6 +27,7 @@ struct peers_options {
     bool has_served;     /* the cluster has had chains, so it must never be created again */
     const char *home;    /* the directory that holds master/, or will */
     const char *restore; /* --restore: a backup to replace lost masters from; NULL: none */
+    bool wants_rebuild;  /* --rebuild-masters */
     struct peers_disk disks[PEERS_DISKS_MAX];
     size_t disk_count;
 };
@@ -47,7 +48,7 @@ struct peers_plan {
     const char *warning; /* for every command on this host; "": none */
     const char *operator_certificate;
     const char *gateway_certificate;
-    bool is_restoring;      /* the master starts from a backup */
+    bool is_restoring;      /* the master is restored or rebuilt */
     const char *lost_nodes; /* if so, "id,..." of the disks that this host no longer has */
     struct peers_process master;
     struct peers_process nodes[PEERS_DISKS_MAX]; /* in the order of the disks */

@@ -109,15 +109,24 @@ static enum err keep_latest(const char *directory, uint64_t restored_index)
     return err;
 }
 
+static void keep_all_latest(const struct volumes *volumes, uint64_t restored_index)
+{
+    for (size_t i = 0; i < volumes->count; i++)
+        (void)succeeded(volumes->items[i].directory,
+                        keep_latest(volumes->items[i].directory, restored_index));
+}
+
+void backups_before_rebuild(const struct volumes *volumes)
+{
+    keep_all_latest(volumes, 0);
+}
+
 void backups_before_restore(const struct volumes *volumes, const char *restored)
 {
     const struct volume *home = &volumes->items[volumes->home];
     if (volume_has_master(home) && !host_restore_is_offered(home->directory))
         return; /* --restore has no effect */
-    uint64_t index = stored_index(restored);
-    for (size_t i = 0; i < volumes->count; i++)
-        (void)succeeded(volumes->items[i].directory,
-                        keep_latest(volumes->items[i].directory, index));
+    keep_all_latest(volumes, stored_index(restored));
 }
 
 bool backups_take(struct catena_client *client, const struct volumes *volumes, bool *ret_is_stored)

@@ -17,5 +17,7 @@ bool backups_take(struct catena_client *client, const struct volumes *volumes, b
 /* Saves each directory's latest backup if it is newer than the file `restored`, because the next
  * backup overwrites it with the older state. Logs failures. */
 void backups_before_restore(const struct volumes *volumes, const char *restored);
+/* The same before a rebuild, whose first backup lacks the keys and policies. */
+void backups_before_rebuild(const struct volumes *volumes);
 
 #endif

@@ -410,6 +410,7 @@ static void describe_host(const struct server *server, struct peers_options *opt
         .has_served = volumes->has_served,
         .home = volumes->items[volumes->home].directory,
         .restore = settings->values[SERVER_RESTORE],
+        .wants_rebuild = settings->wants_rebuild,
         .disk_count = volumes->count,
     };
     for (size_t i = 0; i < volumes->count; i++)
@@ -445,6 +446,8 @@ void *control_run(void *context)
     describe_host(server, &control.options);
     if (control.options.restore != NULL)
         backups_before_restore(&server->volumes, control.options.restore);
+    if (control.options.wants_rebuild && !host_is_rebuilt(&control.options))
+        backups_before_rebuild(&server->volumes);
     control.peers = peers_open(&control.options, &why);
     if (control.peers == NULL)
         (void)fail(&control, &why);

@@ -20,7 +20,7 @@ static const char *lost_nodes_in(const char *option)
     return strncmp(option, prefix, strlen(prefix)) == 0 ? option + strlen(prefix) : NULL;
 }
 
-/* The master takes a single list, and only together with --restore. */
+/* The master takes a single list, and only together with --restore or --rebuild. */
 static void add_lost_nodes(const struct server *server, const struct peers_plan *plan,
                            struct child *child)
 {

@@ -40,6 +40,8 @@ const struct cli_option server_options[SERVER_OPTIONS] = {
     {"stop-timeout", 0, "TIME", "how long a graceful shutdown may take (default 25 s)"},
     {"allow-same-disk", 0, NULL, "accept new directories that share a disk, for tests"},
     {"restore", 0, "FILE", "replace the lost master of a single host from this backup"},
+    {"rebuild-masters", 0, NULL,
+     "replace lost or rolled-back masters from the nodes, without a backup"},
     {"master-option", 0, "NAME=VALUE", "an option of catena-master; may be repeated"},
     {"node-option", 0, "NAME=VALUE", "an option of catena-node; may be repeated"},
     {"gateway-option", 0, "NAME=VALUE", "an option of catena-gateway; may be repeated"},
@@ -54,6 +56,7 @@ static const char *const defaults[SERVER_OPTIONS] = {
     [SERVER_LOG_LEVEL] = "info",
     [SERVER_STOP_TIMEOUT] = "25s",
     [SERVER_ALLOW_SAME_DISK] = "false",
+    [SERVER_REBUILD_MASTERS] = "false",
 };
 
 enum { VARIABLE_SIZE = 64 };
@@ -248,6 +251,11 @@ static bool parse_values(struct server_settings *settings, struct text *error)
         return refuse(settings, SERVER_STOP_TIMEOUT, "a time such as 25s or 2m", error);
     if (!args_parse_bool(values[SERVER_ALLOW_SAME_DISK], &settings->allows_same_disk))
         return refuse(settings, SERVER_ALLOW_SAME_DISK, "true or false", error);
+    if (!args_parse_bool(values[SERVER_REBUILD_MASTERS], &settings->wants_rebuild))
+        return refuse(settings, SERVER_REBUILD_MASTERS, "true or false", error);
+    if (settings->wants_rebuild && values[SERVER_RESTORE] != NULL)
+        return fail_because(error, "--restore and --rebuild-masters exclude each other: prefer "
+                                   "--restore if you have a recent backup");
     return parse_address(settings, SERVER_S3_LISTEN, UINT16_MAX, &port, error) &&
            parse_address(settings, SERVER_ADMIN_LISTEN, UINT16_MAX, &port, error) &&
            parse_address(settings, SERVER_HEALTH_LISTEN, UINT16_MAX, &port, error) &&
@@ -262,9 +270,10 @@ static bool parse_values(struct server_settings *settings, struct text *error)
 static bool add_daemon_option(struct server_settings *settings, enum local_role role,
                               const char *text, struct text *error)
 {
-    static const char *const managed[] = {
-        "id",   "dir",     "values-dir", "cluster",     "listen", "advertise", "masters",
-        "join", "restore", "bootstrap",  "certificate", "tls",    "ready-fd",  "admin-listen"};
+    static const char *const managed[] = {"id",       "dir",          "values-dir",  "cluster",
+                                          "listen",   "advertise",    "masters",     "join",
+                                          "restore",  "bootstrap",    "certificate", "tls",
+                                          "ready-fd", "admin-listen", "rebuild"};
     text += strspn(text, "-");
     size_t length = strcspn(text, "=");
     for (size_t i = 0; i < sizeof managed / sizeof managed[0]; i++)

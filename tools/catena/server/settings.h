@@ -29,6 +29,7 @@ enum server_option {
     SERVER_STOP_TIMEOUT,
     SERVER_ALLOW_SAME_DISK,
     SERVER_RESTORE,
+    SERVER_REBUILD_MASTERS,
     SERVER_MASTER_OPTION, /* these three are in the order of enum local_role */
     SERVER_NODE_OPTION,
     SERVER_GATEWAY_OPTION,
@@ -48,6 +49,7 @@ struct server_settings {
     uint32_t replicas; /* 0: not set */
     uint32_t stop_timeout_ms;
     bool allows_same_disk;
+    bool wants_rebuild;
 };
 
 /* Also sets the log level, and removes secrets from the environment. False: `error` says what is
