@@ -210,8 +210,7 @@ static void master_start(struct sim_process *process)
     server_effects_init(&master->effects);
     master->peers_count = 0;
     if (master->order != NULL) {
-        master->restorer = sim_restorer_new(process, buf_slice(master->order->backup),
-                                            master->order->without, master->order->without_count);
+        master->restorer = sim_restorer_new(process, master->order);
         return;
     }
     struct server_options options = options_of(master);
@@ -341,7 +340,10 @@ void sim_master_found(struct sim_process *process)
 {
     struct sim_master *master = process->self;
     uint64_t index = 0;
-    struct buf *state = sim_restorer_state(master->restorer, master->order->made_ms, &index);
+    uint64_t made_ms = master->order->kind == SIM_RESTORE_BACKUP
+                           ? master->order->made_ms
+                           : SIM_WALL_MS + process->world->now_us / 1000;
+    struct buf *state = sim_restorer_state(master->restorer, made_ms, &index);
     if (state == NULL) {
         world_fail(process->world, "the backup and the nodes' maps make no valid state");
         return;

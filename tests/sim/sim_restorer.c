@@ -17,16 +17,18 @@ struct sim_restorer {
     uint64_t step_us;
 };
 
-struct sim_restorer *sim_restorer_new(struct sim_process *process, struct slice backup,
-                                      const uint32_t *without, uint32_t without_count)
+struct sim_restorer *sim_restorer_new(struct sim_process *process,
+                                      const struct sim_restore_order *order)
 {
     struct world *world = process->world;
     struct sim_restorer *restorer = mem_calloc(1, sizeof *restorer);
     restorer->process = process;
     map_init(&restorer->nodes);
     text_init(&restorer->waits);
-    enum err err = cm_restore_new(&world->cluster, backup, without, without_count,
-                                  world_draw(world, 0, UINT64_MAX), &restorer->restore);
+    struct slice state = buf_slice(order->kind == SIM_REBUILD_BLANK ? NULL : order->backup);
+    enum err err = (order->kind == SIM_RESTORE_BACKUP ? cm_restore_new : cm_rebuild_new)(
+        &world->cluster, state, order->without, order->without_count,
+        world_draw(world, 0, UINT64_MAX), &restorer->restore);
     PRE(err == ERR_OK);
     return restorer;
 }

@@ -6,16 +6,23 @@
 #include "config_master/core/restore/restore.h"
 #include "tests/sim/sim.h"
 
-/* What --restore and --without say. */
+enum sim_restore_kind {
+    SIM_RESTORE_BACKUP,
+    SIM_REBUILD_BLANK,  /* --rebuild on an empty directory */
+    SIM_REBUILD_FORMER, /* --rebuild on one that holds `backup` */
+};
+
+/* What --restore or --rebuild, and --without say. */
 struct sim_restore_order {
+    enum sim_restore_kind kind;
     struct buf *backup; /* a snapshot of the masters' state */
     uint64_t made_ms;
     uint32_t without[SIM_NODES_MAX];
     uint32_t without_count;
 };
 
-struct sim_restorer *sim_restorer_new(struct sim_process *process, struct slice backup,
-                                      const uint32_t *without, uint32_t without_count);
+struct sim_restorer *sim_restorer_new(struct sim_process *process,
+                                      const struct sim_restore_order *order);
 void sim_restorer_free(struct sim_restorer *restorer); /* NULL is allowed */
 void sim_restorer_item(struct sim_restorer *restorer, const struct sim_item *item);
 /* After each batch of items, and at its deadline. */

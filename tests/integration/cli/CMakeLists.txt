@@ -16,6 +16,7 @@ integration_script(up_down_waits up_down_waits.sh 120 long ${bin})
 # `catena server` on one host.
 integration_script(server_backups server.sh 300 ${bin} backups)
 integration_script(server_damaged_files server.sh 300 long ${bin} damaged_files)
+integration_script(server_rebuilt server.sh 600 long ${bin} rebuilt up_rebuilt)
 integration_script(server_readme server.sh 120 ${bin} readme bad_options admin_api)
 integration_script(server_processes server.sh 600 long ${bin} restarts killed_early chains_never_stored pid_1 ports stops discovery)
 integration_script(server_settings server.sh 600 long ${bin} keys admin_right warnings complete_at_once)

@@ -447,6 +447,79 @@ case_master_lost() {
     serve former a b c && await replicated && check_files && stop server
 }
 
+case_rebuilt() {
+    local root=admin:a-long-secret
+    disk a && disk b && disk c
+    refused 1 'needs a data directory of the cluster' catena server --rebuild-masters a b c
+    refused 2 'exclude each other' catena server --rebuild-masters --restore file a b c
+    CATENA_ROOT_SECRET=a-long-secret serve a b c && stop server
+    cp -a a/master older
+    serve a b c && store_files && must catena mb later && stop server
+
+    say "the master was rolled back: its keys are kept"
+    cp b/master.backup latest
+    rm -r a/master && mv older a/master
+    launch catena server --rebuild-masters a b c
+    until_true 60 "the alarm" has_alarm 'S3 is closed.*2 of 2.*all access keys'
+    check_files
+    must catena admin restore-confirm --yes
+    await ready
+    until_true 30 "S3 is open" s3_answers 200 "$root" data/files/aa
+    must test -e a/master/before-rebuild-1/store/CURRENT
+    must cmp latest b/backups/before-restore-*.backup
+    stop server
+
+    say "the option is left over: it rebuilds nothing, also when the master's disk is not mounted"
+    CATENA_REBUILD_MASTERS=true serve a b c
+    must grep rebuild_ignored log
+    is 200 "$(s3 "$root" data/files/aa)"
+    stop server
+    refused 1 'no directory holds the master' catena server --rebuild-masters b c
+    serve a b c && await replicated && stop server
+
+    say "the master's disk is lost: the rebuild waits for its node until that is given up"
+    launch catena server --rebuild-masters b c
+    until_true 60 "the node is named" grep 'node 101 is not connected.*without=' log
+    stop server
+    CATENA_ROOT_SECRET=a-long-secret serve --rebuild-masters --master-option without=101 b c
+    check_files
+    is 403 "$(s3 "$root" data/files/aa)"
+    must catena admin restore-confirm --yes
+    until_true 30 "S3 is open" s3_answers 200 "$root" data/files/aa
+    stop server
+    say "that disk returns"
+    serve a b c && await replicated && check_files && stop server
+}
+
+has_alarm() { catena status --json --timeout 5 | jq -r .alarms | grep -E "$1"; }
+s3_answers() { [ "$(s3 "${@:2}")" = "$1" ]; } # STATUS ID:SECRET PATH
+
+case_up_rebuilt() {
+    local -x CATENA_MASTERS
+    refused 1 'holds no cluster' catena up --dir c --rebuild-masters
+    must catena up --dir c --chains 2
+    CATENA_MASTERS=$(jq -r .masters c/cluster.json)
+    must catena mb data
+    store_files
+    refused 1 'still runs' catena up --dir c --rebuild-masters
+    must catena down --dir c
+    rm -r c/master-[12]
+    must catena up --dir c --rebuild-masters
+    must has_alarm 'S3 is closed.*all access keys'
+    is 3 "$(catena status --json | jq '.masters | length')"
+    must catena admin restore-confirm --yes
+    must catena down --dir c
+    refused 1 'leave out the option' catena up --dir c --rebuild-masters
+    must catena up --dir c
+    must catena down --dir c
+    rm -r c/master-?
+    must catena up --dir c --rebuild-masters
+    check_files
+    must catena admin restore-confirm --yes
+    must catena status --check
+    must catena down --dir c
+}
+
 flip() { # FILE...: changes a bit in the middle of each
     local file at
     for file in "$@"; do

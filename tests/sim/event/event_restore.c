@@ -1,5 +1,6 @@
 /* All masters lose their disks, and an operator restores them from a backup by the manual
  * (docs/backup.md). The backup is of any age, and is often the one that was restored before.
+ * Or the operator rebuilds them, with that backup as an old directory or with nothing (R154).
  * No acknowledged update of an object may be lost by that. */
 #include <string.h>
 
@@ -172,6 +173,11 @@ static void watch(struct world *world, void *subject, uint64_t number)
 
 void restore_begin(struct world *world)
 {
+    static const char *const plans[] = {"restore", "rebuild", "rebuild from an old directory"};
+    restore.order.kind = events_once_in(2)   ? SIM_RESTORE_BACKUP
+                         : events_once_in(3) ? SIM_REBUILD_FORMER
+                                             : SIM_REBUILD_BLANK;
+    world_trace(world, "event: the operator chooses to %s", plans[restore.order.kind]);
     faults.masters.stage = CHORE_IDLE;
     for (uint32_t id = 1; id <= world->options.masters; id++) {
         struct sim_process *master = master_of(world, id);

@@ -90,7 +90,7 @@ void upgrade_finish(struct world *world);
 bool restore_needs_quiet(const struct world *world);
 bool restore_has_backup(void);
 void restore_replace_backup(struct world *world, const struct cm_state *state);
-/* The operator gives up all masters, and restores them from the backup. */
+/* The operator gives up all masters, and restores them from the backup or rebuilds them. */
 void restore_begin(struct world *world);
 
 /* ---- event_rollback.c ---- */

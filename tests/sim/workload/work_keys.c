@@ -9,6 +9,7 @@
 
 #include "base/buf.h"
 #include "base/contract.h"
+#include "base/paused.h"
 #include "tests/sim/event/events.h"
 #include "tests/sim/workload/workload.h"
 #include "wire/access_key.h"
@@ -231,6 +232,8 @@ static void judge_listing(struct slice records, uint64_t called, uint64_t return
             world_fail(keys.world, "a listing of keys cannot be read");
             return;
         }
+        if (keys.restored != 0 && slice_equal(key.id, slice_of_text(PAUSED_S3_ID)))
+            continue; /* a rebuild creates it (R155) */
         while (next < keys.life_count && !slice_equal(slice_of_text(keys.lives[next].id), key.id))
             judge_key(&keys.lives[next++], NULL, called, returned);
         if (next == keys.life_count) {
