@@ -1,5 +1,6 @@
 #include "chainnode/core/holder/holder.h"
 
+#include "base/features.h"
 #include "chainnode/core/holder/audit.h"
 #include "chainnode/core/holder/hand_back.h"
 #include "chainnode/core/holder/lost_history.h"
@@ -84,6 +85,8 @@ static void follow(struct cn_core *core, struct cn_slot *slot)
         stop(core, slot);
         slot->is_held = slot->is_complete = false;
     }
+    if (!slot->is_held && (group == NULL || slot->epoch != group->epoch))
+        slot->is_checked = false;
     slot->epoch = group == NULL ? 0 : group->epoch;
     if (group != NULL)
         slot->shape = (struct erasure_shape){group->k, group->m};
@@ -131,6 +134,15 @@ static void step_held(struct cn_core *core, struct cn_slot *slot)
     cn_coding_report_soon(core);
 }
 
+static bool has_successor(const struct cn_core *core, const struct cn_slot *slot)
+{
+    const struct wire_group *group = cn_group(core, slot->name.stripe.group);
+    return core->features >= FEATURES_RETIRED && group != NULL &&
+           slot->name.slot < group->slots_count && group->slots[slot->name.slot].is_complete;
+}
+
+/* R108: it hands back as soon as the slot has a successor, because a drain waits for that, and once
+ * more before the deletion. */
 static void step_former(struct cn_core *core, struct cn_slot *slot)
 {
     if (slot->changes > 0)
@@ -139,8 +151,13 @@ static void step_former(struct cn_core *core, struct cn_slot *slot)
         cn_slot_log(core, slot, "deleted");
         stop(core, slot);
         cn_slot_free(core, slot);
-    } else if (cn_slot_may_drop(core, slot) && cn_hand_back_step(core, slot)) {
-        (void)cn_slot_change(core, slot, CN_SLOT_DROP, &slot->name.stripe);
+    } else if (cn_slot_may_drop(core, slot)) {
+        if (cn_hand_back_step(core, slot))
+            (void)cn_slot_change(core, slot, CN_SLOT_DROP, &slot->name.stripe);
+    } else if (!slot->is_checked && has_successor(core, slot) && cn_hand_back_step(core, slot)) {
+        cn_hand_back_cancel(slot);
+        slot->is_checked = true;
+        cn_coding_report_soon(core);
     }
 }
 

@@ -59,7 +59,8 @@ struct cn_slot {
     struct cn_slot_sum recount;     /* of the fragments up to that key */
     bool is_behind;                 /* it has had to add fragments since it found sums to differ */
     bool is_listed;                 /* an audit has compared all names since `since` */
-    bool is_checked; /* its rebuild, or its comparison in this epoch, has ended and is durable */
+    /* Its rebuild, or its comparison or hand-back in this epoch, has ended and is durable. */
+    bool is_checked;
 
     struct cn_fragment_key search; /* where the search for a lost history goes on; empty: nowhere */
     struct map lost_history;       /* chain -> what the slot has of it (lost_history.c); owned */

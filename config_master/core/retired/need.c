@@ -1,5 +1,6 @@
 #include "config_master/core/retired/need.h"
 
+#include "base/features.h"
 #include "base/planted.h"
 #include "config_master/core/coding/context.h"
 #include "config_master/core/leader/books.h"
@@ -151,12 +152,36 @@ static void count(struct cm_blocker *blocker, enum wire_retired_kind kind, uint6
     }
 }
 
+/* After a recall or a restore, the holders may not know of a stripe that they lack. Only a former
+ * holder can tell, by handing back its slot (R108), and only while it runs. */
+static bool is_handing_back(const struct cm_core *core, const struct cm_node *node, uint64_t id)
+{
+    if (node == NULL || core->state->features < FEATURES_RETIRED || !cm_is_alive(core, node->id))
+        return false;
+    const struct cm_coding_node *known = map_get(&core->coding->nodes, node->id);
+    if (known == NULL || known->message.type == WIRE_NONE ||
+        known->message.u.heartbeat.incarnation != node->incarnation)
+        return true;
+    const struct wire_coding_report *report = known->message.u.heartbeat.coding;
+    uint64_t epoch = cm_state_group(core->state, id)->epoch;
+    for (uint32_t i = 0; i < report->slots_count; i++) {
+        const struct wire_slot_report *slot = &report->slots[i];
+        if (slot->group == id && slot->bytes > 0 && (!slot->is_complete || slot->epoch != epoch))
+            return true;
+    }
+    return false;
+}
+
 /* No copy is needed of a group that its holders and all heads call empty. */
-static void count_group(const struct cm_core *core, struct cm_blocker *blocker, uint64_t id)
+static void count_group(const struct cm_core *core, const struct cm_node *node, uint64_t id,
+                        struct cm_blocker *blocker)
 {
     const struct cm_group_book *book = map_get(&core->coding->books, id);
-    if (book == NULL || book->facts.has_data || !core->coding->is_usage_known)
-        count(blocker, WIRE_RETIRED_SLOT, id, of_group(core, id).need);
+    if (book != NULL && !book->facts.has_data && core->coding->is_usage_known)
+        return;
+    struct successors state = of_group(core, id);
+    weigh(&state, state.need <= CM_NEED_GRACE && is_handing_back(core, node, id), CM_NEED_REPORTS);
+    count(blocker, WIRE_RETIRED_SLOT, id, state.need);
 }
 
 struct cm_blocker cm_retired_blocker(const struct cm_core *core, const struct cm_node *node)
@@ -175,13 +200,13 @@ struct cm_blocker cm_retired_blocker(const struct cm_core *core, const struct cm
             count(&blocker, WIRE_RETIRED_REPLICA, name->subject,
                   of_family(core, (uint32_t)name->subject).need);
         else if (name->kind == WIRE_RETIRED_SLOT)
-            count_group(core, &blocker, name->subject);
+            count_group(core, node, name->subject, &blocker);
     }
     for (uint32_t i = 0; !is_listed[WIRE_RETIRED_REPLICA] && i < core->book_count; i++)
         count(&blocker, WIRE_RETIRED_REPLICA, i, of_chain(core, i).need);
     for (uint32_t i = 0; !is_listed[WIRE_RETIRED_SLOT] && i < state->groups.count; i++)
         if (state->groups.items[i].state != WIRE_GROUP_RETIRED)
-            count_group(core, &blocker, state->groups.items[i].id);
+            count_group(core, node, state->groups.items[i].id, &blocker);
     return blocker;
 }
 

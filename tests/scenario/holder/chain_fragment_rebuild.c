@@ -421,6 +421,27 @@ START_TEST(a_former_holder_keeps_a_live_stripe_until_its_successor_has_it)
 }
 END_TEST
 
+START_TEST(a_former_holder_hands_back_without_an_order_and_then_says_so)
+{
+    group_begin(10);
+    group.world->are_orders_off = true;
+    for (unsigned slot = 1; slot < GROUP_WIDTH; slot++)
+        group_lose(9, (uint8_t)slot);
+    replace_first_holder();
+    group_wait(1);
+    group_complete(0);
+    group.is_lost[WIRE_FRAGMENT_PUT][GROUP_SPARE] = true;
+    group_start(1);
+    group_wait(3);
+    ck_assert(!group.reports[1].is_complete);
+    group.is_lost[WIRE_FRAGMENT_PUT][GROUP_SPARE] = false;
+    group_wait(2);
+    ck_assert(group.reports[1].is_complete);
+    ck_assert(group_intact(GROUP_SPARE, 0) == 10 && group_intact(1, 0) == 10);
+    group_end();
+}
+END_TEST
+
 START_TEST(a_former_holder_hands_back_what_lies_behind_a_corrupt_block)
 {
     group_begin(GROUP_STRIPES);
@@ -519,6 +540,7 @@ SUITE_MAIN("chain_fragment_rebuild",
            a_former_holder_keeps_a_live_stripe_until_its_successor_has_it,
            a_rebuild_reads_k_fragments_of_each_stripe,
            a_move_copies_and_the_former_holder_waits_for_the_masters,
+           a_former_holder_hands_back_without_an_order_and_then_says_so,
            a_former_holder_deletes_its_slot_only_on_an_order,
            a_move_decodes_what_the_former_holder_has_lost, one_list_is_not_enough,
            a_stripe_that_the_old_epoch_still_stores_is_not_missed,

@@ -273,6 +273,21 @@ START_TEST(damage_in_a_chain_that_a_node_never_had_does_not_keep_it)
 }
 END_TEST
 
+START_TEST(a_drain_ends_only_when_the_running_node_has_handed_back_its_slots)
+{
+    start_coded("abcdefg", "4+2");
+    holders[DRAINED].is_stalled = true;
+    (void)drain();
+    ck_assert_uint_eq(slots_of(DRAINED), 0);
+    ck_assert_uint_gt(status()->drains->slots, 0);
+    ck_assert_int_eq(remove_node(), ERR_BUSY);
+    holders[DRAINED].is_stalled = false;
+    run_s(1);
+    ck_assert_int_eq(remove_node(), ERR_OK);
+    world_release(&world);
+}
+END_TEST
+
 /* ---- donors ---- */
 
 /* The node is drained, removed and started again. Returns a chain of which it has a replica. */
@@ -363,6 +378,7 @@ SUITE_MAIN("cm_retired", a_replica_is_listed_while_it_has_no_role_and_is_on_the_
            what_an_operator_gives_up_is_ordered_at_once,
            a_master_that_starts_before_the_nodes_removes_no_drained_node,
            damage_in_a_chain_that_a_node_never_had_does_not_keep_it,
+           a_drain_ends_only_when_the_running_node_has_handed_back_its_slots,
            a_removed_disk_returns_as_a_donor_when_a_repair_needs_it,
            a_removed_disk_is_not_turned_away_while_reports_are_missing,
            an_operator_can_take_a_removed_disk_back,

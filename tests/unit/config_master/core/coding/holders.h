@@ -13,7 +13,7 @@ enum { GROUPS = 320, SLOTS = WORLD_NODES };
 struct holder {
     struct cm_group map[GROUPS];
     uint64_t bytes[GROUPS][SLOTS];
-    bool is_stalled;    /* it neither rebuilds nor confirms its slots */
+    bool is_stalled;    /* it neither rebuilds, confirms nor hands back its slots */
     bool is_mute;       /* its heartbeats have no coding report */
     uint64_t epoch_lag; /* it reports epochs that are this much too old */
     uint64_t lacking;   /* in each slot that it holds */
@@ -73,7 +73,7 @@ static inline bool report_slot(const struct world_node *node, uint32_t index, ui
         .slot = slot,
         .epoch = group->epoch - holder->epoch_lag,
         .bytes = *bytes,
-        .is_complete = is_held && !holder->is_stalled,
+        .is_complete = !holder->is_stalled,
         .lacking = holder->lacking,
         .lost = holder->lost,
     };
