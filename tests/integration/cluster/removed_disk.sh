@@ -17,10 +17,10 @@ has_ended() { ! kill -0 "${pid_of[$1]}"; }
 corrupt_replicas() {
     local node place file
     for node in "${replicas[@]}"; do
-        has_mark "$node" || die "node $node does not have the value"
+        grep -rHabo MARK-1-MARK "$work/node-$node/store/values" >"$work/marks" || die "node $node lacks the value"
         while IFS=: read -r file place _; do
             printf L | dd of="$file" bs=1 seek="$place" conv=notrunc status=none
-        done < <(grep -rHabo MARK-1-MARK "$work/node-$node/store/values")
+        done <"$work/marks"
     done
     timeout 60 "$catena" admin scrub --wait >/dev/null 2>&1
     until_true 30 "the corruption is known" status_says 'no running node has an intact copy'
@@ -70,7 +70,7 @@ healthy
 "$catena" mb -q data || die "mb"
 "$catena" put -q "$work/object" data/object || die "put"
 drained=$("$catena" status --json | jq '.chains[0].members[0].node')
-mapfile -t replicas < <(seq 3 | grep -vx "$drained")
+replicas=($((drained % 3 + 1)) $(((drained + 1) % 3 + 1)))
 admin node-drain "$drained" --wait
 "case_$2"
 healthy

@@ -11,6 +11,7 @@
 #include "chainnode/core/integrity/verify.h"
 #include "tests/lib/content_check.h"
 #include "tests/scenario/chain/lib/world_misses.h"
+#include "tests/scenario/chain/lib/world_orders.h"
 
 static const struct uuid cluster = {.bytes = {1, 2, 3}};
 
@@ -200,24 +201,6 @@ static void take_report(struct world *world, struct world_node *node,
         row->is_damaged = (report->flags & WIRE_REPORT_DAMAGED) != 0;
 }
 
-/* From FEATURES_RETIRED on, orders release the former holders of a group that a test calls whole.
- */
-static uint32_t order_slots(const struct world *world, uint32_t node, struct wire_retired *orders)
-{
-    uint32_t count = 0;
-    for (uint32_t i = 0; i < world->groups_count && world->features >= FEATURES_RETIRED; i++) {
-        const struct wire_group *group = &world->groups[i];
-        bool is_sound = group->is_whole && !world->are_orders_off;
-        for (uint32_t slot = 0; slot < group->slots_count && is_sound; slot++)
-            is_sound = world->nodes[group->slots[slot].node].core != NULL;
-        for (uint32_t slot = 0; slot < group->slots_count && is_sound; slot++)
-            if (group->slots[slot].node != node)
-                orders[count++] =
-                    (struct wire_retired){WIRE_RETIRED_SLOT, group->id, slot, group->epoch};
-    }
-    return count;
-}
-
 static void heartbeat(struct world *world, struct world_node *node,
                       const struct wire_heartbeat *beat)
 {
@@ -256,7 +239,7 @@ static void heartbeat(struct world *world, struct world_node *node,
         .old_chain = beat->old_chain,
         .old_epoch = world->gives_up_old ? beat->old_epoch : 0,
         .orders = orders,
-        .orders_count = order_slots(world, node->id, orders),
+        .orders_count = world_order_slots(world, node->id, orders),
     };
     for (uint32_t i = 0; i < beat->given_up_count && !world->are_orders_off; i++)
         orders[reply.u.beat_reply.orders_count++] = beat->given_up[i];

@@ -232,10 +232,7 @@ static void node_receive(struct world *world, struct world_node *node,
         node->is_full = reply->want_full_report;
         if (reply->prove_disk && node->disk_since_us == 0)
             node->disk_done_us = world->now_us;
-        node->may_delete = reply->old_epoch != 0 && reply->old_epoch == node->old_epoch &&
-                           reply->old_chain == node->old_chain;
-        for (node->order_count = 0; node->order_count < reply->orders_count; node->order_count++)
-            node->orders[node->order_count] = reply->orders[node->order_count];
+        world_take_orders(node, reply);
         if (reply->scrub_order != 0 && reply->scrub_order != node->scrub.order) {
             node->scrub.order = reply->scrub_order;
             node->scrub.state = reply->scrub_stop ? WIRE_SCRUB_IDLE : WIRE_SCRUB_RUNNING;

@@ -156,6 +156,14 @@ struct world {
     void (*on_beat)(const struct world_node *node, struct wire_heartbeat *beat);
 };
 
+static inline void world_take_orders(struct world_node *node, const struct wire_beat_reply *reply)
+{
+    node->may_delete = reply->old_epoch != 0 && reply->old_epoch == node->old_epoch &&
+                       reply->old_chain == node->old_chain;
+    for (node->order_count = 0; node->order_count < reply->orders_count; node->order_count++)
+        node->orders[node->order_count] = reply->orders[node->order_count];
+}
+
 struct uuid world_uuid(uint8_t number);
 void world_init(struct world *world);
 void world_release(struct world *world);
