@@ -153,6 +153,61 @@ START_TEST(a_committed_order_is_not_given_while_the_copy_is_needed)
 }
 END_TEST
 
+START_TEST(a_chain_that_lacks_a_replica_needs_its_stale_ones)
+{
+    start(4);
+    uint32_t chain = drain();
+    lose(head(chain)->id);
+    set("delete-after", 0);
+    run_s(2);
+    ck_assert_uint_eq(world_row(&world, chain)->joiner.node, 0);
+    ck_assert(!may_delete(chain));
+    ck_assert_int_eq(remove_node(), ERR_BUSY);
+    expect(reply_text(), "lacks a replica");
+    world_release(&world);
+}
+END_TEST
+
+START_TEST(below_the_level_the_same_predicate_decides_without_a_record)
+{
+    const struct wire_master_info master = {
+        .master = 1, .reachable = true, .features = FEATURES_RETIRED - 1};
+    world_init(&world);
+    world_step(&world, &(struct cm_event){
+                           .kind = CM_EVENT_MASTERS, .masters = &master, .masters_count = 1});
+    world_start(&world, 4, CHAINS);
+    set_syncs(true);
+    world.on_config = install_groups;
+    world.on_beat = report_groups;
+    run_s(1);
+    ck_assert_int_eq(admin(WIRE_ADMIN_BUCKET_CREATE, 0, 0, "data"), ERR_OK);
+    ck_assert_int_eq(set_coding("data", "2+1"), ERR_OK);
+    run_s(1);
+    fill(GIB);
+    uint32_t chain = drain();
+    head(chain)->losses[chain] = DAMAGE;
+    holders[1].lacking = holders[3].lacking = 1;
+    run_s(2);
+    set("delete-after", 0);
+    run_s(2);
+    ck_assert(!may_delete(chain));
+    for (uint32_t i = 0; i < groups()->count; i++)
+        ck_assert(!groups()->items[i].is_whole);
+    head(chain)->losses[chain] = 0;
+    holders[1].lacking = holders[3].lacking = 0;
+    run_s(3);
+    ck_assert(may_delete(chain));
+    for (uint32_t i = 0; i < groups()->count; i++)
+        ck_assert(groups()->items[i].is_whole);
+    ck_assert_int_eq(remove_node(), ERR_OK);
+    ck_assert(state()->features < FEATURES_RETIRED && state()->retired_copies.count == 0);
+    world_kill(&world, DRAINED);
+    world_restart(&world, DRAINED);
+    expect(world_node(&world, DRAINED)->last_text, "from feature level 10 on");
+    world_release(&world);
+}
+END_TEST
+
 START_TEST(an_order_lapses_with_its_epoch)
 {
     start(4);
@@ -374,6 +429,8 @@ SUITE_MAIN("cm_retired", a_replica_is_listed_while_it_has_no_role_and_is_on_the_
            orders_are_committed_together_before_any_is_given,
            a_committed_order_is_not_given_while_the_copy_is_needed, an_order_lapses_with_its_epoch,
            a_full_disk_shortens_the_grace_period_and_nothing_else,
+           a_chain_that_lacks_a_replica_needs_its_stale_ones,
+           below_the_level_the_same_predicate_decides_without_a_record,
            a_slot_is_listed_and_ordered_and_then_forgotten,
            what_an_operator_gives_up_is_ordered_at_once,
            a_master_that_starts_before_the_nodes_removes_no_drained_node,
