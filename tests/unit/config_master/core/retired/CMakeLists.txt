@@ -1,0 +1,1 @@
+catena_unit_test(cm_retired LIBS catena_test_master)
