@@ -46,6 +46,10 @@ struct catena_copies {
 };
 CATENA_API enum catena_status catena_admin_copies_list(struct catena_client *client,
                                                        struct catena_copies *ret_copies);
+/* When items[index] committed its last write, in ms since 1970 by its node's clock. A restart from
+ * it loses the writes after that. 0: not known, or the copy is incomplete or set aside. `copies`
+ * must be as it was returned. */
+CATENA_API uint64_t catena_copies_written_ms(const struct catena_copies *copies, size_t index);
 CATENA_API void catena_copies_release(struct catena_copies *copies);
 
 /* An object, version or delete marker that was lost. Valid during the callback. */

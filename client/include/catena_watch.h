@@ -57,8 +57,9 @@ struct catena_change_details {
 
 /* position: NULL for every change that a listing begun after this call may miss; or what
  * catena_watch_position() said, in any process. CATENA_INVALID: it is none, or of another cluster
- * or bucket. CATENA_HISTORY_GONE, here or from catena_watch_next: it is too old, or the bucket or
- * its history was dropped since. */
+ * or bucket. CATENA_HISTORY_GONE, here or from catena_watch_next: it is too old, the bucket or
+ * its history was dropped since, or an operator has restarted a chain from a replica that may lack
+ * what the watcher has seen. */
 CATENA_API enum catena_status catena_watch_open(struct catena_client *client, const char *bucket,
                                                 const void *prefix, size_t prefix_length,
                                                 const char *position,

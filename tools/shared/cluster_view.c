@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/features.h"
+#include "base/given_up.h"
 
 static bool is_joiner(const struct catena_member *member)
 {
@@ -174,7 +175,7 @@ enum view_repair view_repair(const struct catena_cluster *cluster, uint32_t node
                              const struct catena_damage *damage)
 {
     if (damage->repaired_ms != 0)
-        return VIEW_REPAIRED;
+        return given_up_is_marked(damage->text) ? VIEW_GIVEN_UP : VIEW_REPAIRED;
     if (damage->is_unverified)
         return VIEW_UNVERIFIED;
     if (damage->is_set_aside)

@@ -44,6 +44,7 @@ enum view_repair {
     VIEW_LOST,       /* no running node has an intact copy: a person is needed */
     VIEW_SET_ASIDE,  /* it is in a set-aside copy, and stays until that is discarded */
     VIEW_UNVERIFIED, /* no damage is known: the scrub could not read it */
+    VIEW_GIVEN_UP,   /* the copy is intact without the records, which an operator gave up */
 };
 enum view_repair view_repair(const struct catena_cluster *cluster, uint32_t node,
                              const struct catena_damage *damage);

@@ -65,8 +65,9 @@ static void write_quotas(struct json *json, const struct catena_cluster *cluster
 static void write_damages(struct json *json, const struct catena_cluster *cluster,
                           const struct catena_scrub *scrub)
 {
-    static const char *const states[] = {"repaired", "copying", "waiting",   "alone",
-                                         "fetching", "lost",    "set-aside", "unverified"};
+    static const char *const states[] = {"repaired",  "copying",    "waiting",
+                                         "alone",     "fetching",   "lost",
+                                         "set-aside", "unverified", "given-up"};
     json_array(json, "damages");
     for (size_t i = 0; i < scrub->damage_count; i++) {
         const struct catena_damage *damage = &scrub->damages[i];

@@ -251,8 +251,8 @@ static const char *advice(const struct op *op, enum err err)
     case ERR_TIMEOUT:
         return "nothing was changed; try again";
     case ERR_HISTORY_GONE:
-        return "the position is too old, or the bucket or its change feed was deleted; start a new "
-               "watch, then list the bucket again";
+        return "the position is too old, a chain restart has lost changes, or the bucket or its "
+               "change feed was deleted; start a new watch, then list the bucket again";
     case ERR_OUTCOME_UNKNOWN:
         if (op->in.kind == CL_OP_TRANSACTION)
             return "it takes effect as a whole or not at all; repeat it if it has an idempotency "

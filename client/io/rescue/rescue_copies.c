@@ -6,6 +6,22 @@
 
 _Static_assert((int)CATENA_COPY_DISCARDING == (int)WIRE_COPY_DISCARDING, "the states are the same");
 
+/* The size of struct catena_copy is part of the ABI. So the times follow the array of copies. */
+struct listed {
+    struct catena_copy copy;
+    uint64_t written_ms;
+};
+
+struct list {
+    struct listed *items;
+    size_t count;
+};
+
+static uint64_t *times_of(const struct catena_copies *copies)
+{
+    return (uint64_t *)(void *)(copies->items + copies->count);
+}
+
 static struct catena_copy copy_of(uint32_t node, const struct wire_copy *wire)
 {
     return (struct catena_copy){
@@ -28,7 +44,7 @@ static struct catena_copy copy_of(uint32_t node, const struct wire_copy *wire)
     };
 }
 
-static enum catena_status add_copies(struct rescue_link *link, struct catena_copies *copies)
+static enum catena_status add_copies(struct rescue_link *link, struct list *copies)
 {
     struct wire_rescue ask = {.step = WIRE_RESCUE_COPIES};
     for (bool has_more = true; has_more;) {
@@ -41,7 +57,8 @@ static enum catena_status add_copies(struct rescue_link *link, struct catena_cop
         copies->items = mem_realloc(copies->items, (copies->count + page->copies_count + 1) *
                                                        sizeof *copies->items);
         for (uint32_t i = 0; i < page->copies_count; i++) {
-            copies->items[copies->count++] = copy_of(link->node, &page->copies[i]);
+            copies->items[copies->count++] =
+                (struct listed){copy_of(link->node, &page->copies[i]), page->copies[i].written_ms};
             ask.number = page->copies[i].number + 1;
         }
         has_more = page->truncated && ask.number > from;
@@ -52,8 +69,8 @@ static enum catena_status add_copies(struct rescue_link *link, struct catena_cop
 
 static int compare(const void *left, const void *right)
 {
-    const struct catena_copy *a = left;
-    const struct catena_copy *b = right;
+    const struct catena_copy *a = &((const struct listed *)left)->copy;
+    const struct catena_copy *b = &((const struct listed *)right)->copy;
     int order = origin_compare(origin_of(b->position), origin_of(a->position));
     if (a->chain != b->chain)
         return a->chain < b->chain ? -1 : 1;
@@ -64,11 +81,25 @@ static int compare(const void *left, const void *right)
     return a->number < b->number ? -1 : a->number > b->number;
 }
 
+static void sort_into(struct list *list, struct catena_copies *copies)
+{
+    if (list->count == 0)
+        return;
+    qsort(list->items, list->count, sizeof *list->items, compare);
+    copies->items = mem_calloc(list->count, sizeof *copies->items + sizeof(uint64_t));
+    copies->count = list->count;
+    for (size_t i = 0; i < list->count; i++) {
+        copies->items[i] = list->items[i].copy;
+        times_of(copies)[i] = list->items[i].written_ms;
+    }
+}
+
 enum catena_status catena_admin_copies_list(struct catena_client *client,
                                             struct catena_copies *ret_copies)
 {
     struct catena_cluster *cluster = NULL;
     struct rescue_link link;
+    struct list list = {0};
     if (ret_copies == NULL)
         return fail_text(CATENA_INVALID, "ret_copies must not be NULL");
     enum catena_status status = catena_cluster_get(client, &cluster);
@@ -82,7 +113,7 @@ enum catena_status catena_admin_copies_list(struct catena_client *client,
         enum catena_status asked =
             strcmp(node->state, "down") == 0 ? CATENA_UNREACHABLE : rescue_link_dial(&link, node);
         if (asked == CATENA_OK)
-            asked = add_copies(&link, &copies);
+            asked = add_copies(&link, &list);
         if (asked == status_of_err(ERR_ACCESS))
             status = asked;
         else if (asked != CATENA_OK)
@@ -90,14 +121,19 @@ enum catena_status catena_admin_copies_list(struct catena_client *client,
     }
     rescue_link_close(&link);
     catena_cluster_free(cluster);
+    sort_into(&list, &copies);
+    mem_free(list.items);
     if (status != CATENA_OK) {
         catena_copies_release(&copies);
         return status;
     }
-    if (copies.count > 0)
-        qsort(copies.items, copies.count, sizeof *copies.items, compare);
     *ret_copies = copies;
     return succeed();
+}
+
+uint64_t catena_copies_written_ms(const struct catena_copies *copies, size_t index)
+{
+    return copies == NULL || index >= copies->count ? 0 : times_of(copies)[index];
 }
 
 void catena_copies_release(struct catena_copies *copies)

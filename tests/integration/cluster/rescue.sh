@@ -43,6 +43,7 @@ mkdir "$work/old"
 for i in $(seq 40); do echo "$i" >"$work/old/$i"; done
 must "$catena" cp -r "$work/old" catena:data/old
 put vault/held-later before
+must "$catena" watch --once --state "$work/unharmed" vault
 must "$catena" admin backup "$work/backup"
 
 say "node 3 misses a split and what follows"
@@ -55,6 +56,7 @@ must "$parts" put data parts
 "$parts" show data parts >"$work/parts"
 for _ in 1 2; do head -c 20000 "$work/large" | "$catena" append - data/log >/dev/null || die append; done
 "$catena" cat data/log >"$work/log"
+must "$catena" watch --once --state "$work/misled" data
 put data/old/1 lost
 put data/old/2 lost
 put data/short-lived lost
@@ -67,6 +69,7 @@ put vault/removed lost
 must "$catena" rm vault/removed
 must "$catena" hold vault/held-later on
 retention=$(lock_of vault/ledger) || die "no retention"
+must "$catena" watch --once --state "$work/misled" data
 kill_9 node-1
 kill_9 node-2
 start_node 3
@@ -74,11 +77,18 @@ until_true 30 "node 3 shows all 41 objects" sh -c "'$catena' admin chain-restart
     jq -e '[.copies[].objects] | length == 2 and add == 41'"
 refused 2 'add --yes' "$catena" admin chain-restart-from all 3
 same "copies shown" "$(grep -c ' stale$' "$work/stdout")" 2
+must "$catena" admin chain-restart-from all 3 --dry-run --json
+jq -e '[.losses[] | select(.since_ms > 0 and .since_ms < now * 1000).chain] == [0, 1]' "$work/stdout" >/dev/null ||
+    complain "from when on writes are lost: $(cat "$work/stdout")"
 must "$catena" admin chain-restart-from all 3 --yes
+same "chains that may lose parts of transactions" "$(grep -c 'part of transactions, since 2' "$work/stdout")" 2
 same "objects after the restart" "$("$catena" ls -r data | wc -l)" 40
 put data/old/1 later
 must "$catena" rm data/old/2 data/old/3
 must "$catena" rb gone
+for i in 1 2 3 4 5 6; do put "data/again-$i" x && must "$catena" rm "data/again-$i"; done
+refused 13 CATENA_HISTORY_GONE "$catena" watch --once --state "$work/misled" --json data
+must "$catena" watch --once --state "$work/unharmed" vault
 
 if [ "${3:-}" = restored ]; then
     say "masters are restored from a backup that knows neither split nor restart"

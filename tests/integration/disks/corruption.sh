@@ -415,6 +415,8 @@ advice() {
     restart_all
     exits 6 admin chain-restart-from 0 1 --yes
     says 'needs no restart; no chain was restarted'
+    exits 6 admin chain-restart-from 0 1 --yes --json
+    says '"CATENA_BUSY"'
 
     corrupt_everywhere_and_find_on_node_1 120
     until_true 120 "the records are lost" status_is '[.scrubs[].damages[] | select(.repair == "lost")] | length == 1'
@@ -436,6 +438,8 @@ advice() {
     says 'discard CHAIN --yes --force'
     until_true 60 "node 1 has given up the records" status_says ': given up: .* -- lost; the replica is intact'
     ! status_says ' -- repaired$' || complain "records that were given up are called repaired"
+    status_is '[.scrubs[] | select(.node == 1) | .damages[].repair] | index("given-up") and (index("repaired") | not)' ||
+        complain "the JSON calls records that were given up repaired"
     exits 8 admin scrub 2 --wait
     exits 9 admin damaged
     says 'out of service'

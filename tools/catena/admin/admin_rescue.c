@@ -243,6 +243,9 @@ static void print_total(struct recovery *recovery, const struct catena_copies *c
                      show_bytes(total->bytes, size), total->skipped);
     }
     (void)fflush(stdout);
+    if (total->recovered > 0 && !recovery->cli->is_json)
+        cli_note(recovery->cli, "if a transaction wrote one of these keys, its writes in other "
+                                "chains may have stayed: check those before you copy the key back");
     copies_note_silent(recovery->cli, copies);
 }
 

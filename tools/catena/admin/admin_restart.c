@@ -6,9 +6,10 @@
 
 #include "tools/catena/admin/admin_rescue.h"
 #include "tools/catena/admin/copies_view.h"
+#include "tools/catena/common/name.h"
 #include "tools/shared/cluster_view.h"
 
-enum { LOOK_MS = 200, LEVEL_SET_ASIDE = 6 };
+enum { LOOK_MS = 200, LEVEL_SET_ASIDE = 6, LEVEL_FEEDS = 10 };
 
 struct restart {
     struct cli *cli;
@@ -130,6 +131,26 @@ static bool gives_up_records(const struct restart *restart)
     return false;
 }
 
+/* From when on the chain loses its writes if it restarts from the node; 0: at any time. */
+static uint64_t lost_since_ms(const struct restart *restart, uint32_t chain)
+{
+    for (size_t i = 0; i < restart->copies.count; i++) {
+        const struct catena_copy *copy = &restart->copies.items[i];
+        if (copy->chain == chain && copy->node == restart->node && is_candidate(restart, copy))
+            return catena_copies_written_ms(&restart->copies, i);
+    }
+    return 0;
+}
+
+static void print_loss(const struct restart *restart, uint32_t chain)
+{
+    char time[SHOW_SIZE];
+    uint64_t since_ms = lost_since_ms(restart, chain);
+    (void)printf("%5" PRIu32 "  may lose its writes, and its part of transactions, %s%s\n", chain,
+                 since_ms != 0 ? "since " : "of any age",
+                 since_ms != 0 ? show_time(since_ms, time) : "");
+}
+
 /* Prints the copies of one chain, which begin at *index, and what speaks against the node. */
 static void print_chain(const struct restart *restart, uint32_t chain, size_t *index)
 {
@@ -157,6 +178,8 @@ static void print_chain(const struct restart *restart, uint32_t chain, size_t *i
     else if (own != NULL && is_newer(best, own))
         (void)printf("%5" PRIu32 "  node %" PRIu32 " has a better copy than node %" PRIu32 "\n",
                      chain, best->node, restart->node);
+    if (intact_replica(restart, chain) == 0 && was_asked(restart, restart->node))
+        print_loss(restart, chain);
 }
 
 static void print_candidates(const struct restart *restart)
@@ -189,6 +212,16 @@ static void print_json(const struct restart *restart, const char *result)
         if (is_candidate(restart, &restart->copies.items[i]))
             copies_json_copy(&json, &restart->copies.items[i]);
     json_end(&json);
+    json_array(&json, "losses");
+    for (uint32_t chain = 0; restart->node != 0 && chain < restart->cluster->chain_count; chain++) {
+        if (!restart->is_chosen[chain] || intact_replica(restart, chain) != 0)
+            continue;
+        json_object(&json, NULL);
+        json_number(&json, "chain", chain);
+        json_number(&json, "since_ms", lost_since_ms(restart, chain));
+        json_end(&json);
+    }
+    json_end(&json);
     copies_json_silent(&json, &restart->copies);
     json_finish(&json);
 }
@@ -208,12 +241,26 @@ static enum cli_exit refuse_intact_chains(const struct restart *restart)
     for (uint32_t chain = 0; chain < restart->cluster->chain_count; chain++) {
         uint32_t node = restart->is_chosen[chain] ? intact_replica(restart, chain) : 0;
         if (node != 0)
-            return cli_error(restart->cli, CLI_UNREACHABLE,
-                             "admin chain-restart-from: chain %" PRIu32 " has a live replica on "
-                             "node %" PRIu32 " and needs no restart; no chain was restarted",
-                             chain, node);
+            return cli_status_error(
+                restart->cli, CATENA_BUSY, "it needs no restart; no chain was restarted",
+                "admin chain-restart-from: chain %" PRIu32 " has a live replica on "
+                "node %" PRIu32,
+                chain, node);
     }
     return CLI_OK;
+}
+
+static void warn_of_consequences(const struct restart *restart)
+{
+    if (restart->cli->is_json)
+        return;
+    cli_note(restart->cli,
+             "other chains keep their part of the transactions in that time, so those may be half "
+             "applied, and snapshots from that time are damaged: see \"After a chain restart\" in "
+             "docs/troubleshooting.md");
+    if (restart->cluster->features < LEVEL_FEEDS)
+        cli_warn(restart->cli, "below feature level 10, watchers can miss changes now: run catena "
+                               "watch --history off BUCKET for every watched bucket");
 }
 
 static enum cli_exit restart_chains(struct restart *restart)
@@ -243,6 +290,8 @@ static enum cli_exit restart_chains(struct restart *restart)
             cli,
             "the unreadable records are given up. Next run catena admin recover and discard, and "
             "check buckets with versions: see \"Lost records\" in docs/troubleshooting.md");
+    if (restart->chosen_count > 0)
+        warn_of_consequences(restart);
     if (cli->is_json)
         print_json(restart, "done");
     else if (!cli->is_quiet)

@@ -39,6 +39,7 @@ struct waiting {
     size_t pass_count;
     struct catena_cluster *cluster; /* the newest state */
     size_t found;                   /* damages of these passes, repaired or not */
+    bool has_given_up;              /* one of them was given up instead */
     size_t open;
     uint64_t open_fragments;
     uint32_t unverified_node; /* one that could not verify everything; 0: none */
@@ -124,8 +125,11 @@ static void count_damages(struct waiting *waiting, const struct catena_scrub *sc
             waiting->unverified_node = scrub->node;
             continue;
         }
-        waiting->found += scrub->damages[i].found_ms >= scrub->last_begun_ms || repair > 0;
-        open += repair != VIEW_REPAIRED;
+        bool is_open = scrub->damages[i].repaired_ms == 0;
+        bool is_found = is_open || scrub->damages[i].found_ms >= scrub->last_begun_ms;
+        waiting->found += is_found;
+        waiting->has_given_up = waiting->has_given_up || (is_found && repair == VIEW_GIVEN_UP);
+        open += is_open;
         *is_moving = *is_moving || (repair == VIEW_COPYING &&
                                     !has_loss(waiting->cluster, scrub->damages[i].chain));
         waiting->is_hopeful =
@@ -230,6 +234,8 @@ static enum cli_exit report(const struct waiting *waiting)
     bool is_damaged = waiting->open > 0 || waiting->open_fragments > 0;
     enum cli_exit exit = is_damaged ? CLI_CORRUPT : (waiting->found > 0 ? CLI_DEGRADED : CLI_OK);
     const char *result = exit == CLI_OK ? "whole" : (exit == CLI_DEGRADED ? "repaired" : "damaged");
+    if (exit == CLI_DEGRADED && waiting->has_given_up)
+        result = "given-up";
     if ((waiting->full_node != 0 || waiting->unverified_node != 0) && exit != CLI_CORRUPT) {
         exit = waiting->full_node != 0 ? CLI_NO_SPACE : CLI_FAILED;
         result = "incomplete";
@@ -269,7 +275,8 @@ static enum cli_exit report(const struct waiting *waiting)
                          "%zu corrupt replicas are not repaired: see above for what to do",
                          waiting->open);
     if (exit == CLI_DEGRADED)
-        cli_note(waiting->cli, "corruption was found and repaired: check the disks of these nodes");
+        cli_note(waiting->cli, "corruption was found and %s: check the disks of these nodes",
+                 waiting->has_given_up ? "given up" : "repaired");
     return exit;
 }
 

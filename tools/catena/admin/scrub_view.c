@@ -4,7 +4,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/given_up.h"
 #include "tools/catena/admin/moves_view.h"
 #include "tools/catena/common/name.h"
 #include "tools/shared/cluster_view.h"
@@ -14,9 +13,9 @@ static const char *view_repair_text(enum view_repair repair, const struct catena
 {
     switch (repair) {
     case VIEW_REPAIRED:
-        return given_up_is_marked(damage->text)
-                   ? "lost; the replica is intact without these records"
-                   : "repaired";
+        return "repaired";
+    case VIEW_GIVEN_UP:
+        return "lost; the replica is intact without these records";
     case VIEW_COPYING:
         return "being repaired from another replica";
     case VIEW_WAITING:

@@ -178,7 +178,8 @@ static bool is_journal(const struct mirror_plan *plan, struct slice key)
     return name_is_journal(plan->from, key) || name_is_journal(plan->target->name, key);
 }
 
-static const char history_is_gone[] = "the changes since the last position have expired";
+static const char history_is_gone[] =
+    "the changes since the last position have expired or are lost";
 
 /* Gives the next changes to the workers. False: the watch has failed, or is gone. */
 static bool add_changes(struct mirror *mirror, uint32_t wait_ms, size_t *ret_count)

@@ -31,7 +31,7 @@ function* activities({degraded, moves, split, scrubs, coding}) {
     if (scrub.is_running) yield `Node ${scrub.node} is scrubbing: ${progress}.`;
     for (const {repair, chain, what} of scrub.damages) {
       const place = chain === 0xffffffff ? 'its files' : `chain ${chain}`;
-      if (repair !== 'repaired' && repair !== 'unverified') yield `Corruption on node ${scrub.node} in ${place}: ${what}`;
+      if (!['repaired', 'given-up', 'unverified'].includes(repair)) yield `Corruption on node ${scrub.node} in ${place}: ${what}`;
     }
   }
 }
