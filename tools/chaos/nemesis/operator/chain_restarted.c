@@ -21,19 +21,14 @@ static const char bucket[] = "chaos-rescue";
 static const char locked_bucket[] = "chaos-rescue-locked";
 
 static struct probe objects[OBJECTS];
-static uint32_t chain;
+static uint32_t chain;         /* that of MISSED */
+static bool is_moved[OBJECTS]; /* a split took it to another chain, which loses nothing */
 
 static bool prepare(struct rig *rig)
 {
     const struct catena_object_lock lock = {
         .is_on = true, .mode = CATENA_RETENTION_COMPLIANCE, .days = 1};
     uint32_t nodes[RIG_NODES_MAX];
-    /* A split would move some of the objects to a chain that loses nothing. */
-    if (!rig_until(rig, LIMIT_US, rig_is_split_done, NULL)) {
-        rig_say(rig, "an earlier split is not finished");
-        rig_decline(rig);
-        return false;
-    }
     for (size_t i = 0; i < OBJECTS; i++)
         objects[i] = probe_new(i == LOCKED ? locked_bucket : bucket, "rescue",
                                prng_once_in(&rig->prng, 2) ? SMALL_BYTES : LARGE_BYTES);
@@ -41,7 +36,7 @@ static bool prepare(struct rig *rig)
                     catena_bucket_versioning_set(rig->client, locked_bucket,
                                                  CATENA_VERSIONING_ON) == CATENA_OK &&
                     catena_bucket_object_lock_set(rig->client, locked_bucket, &lock) == CATENA_OK &&
-                    probe_locate(rig, &objects[KEPT], &chain, nodes) > 0;
+                    probe_locate(rig, &objects[MISSED], &chain, nodes) > 0;
     for (size_t i = 0; is_ready && i < OBJECTS; i++)
         is_ready = probe_move_to(rig, &objects[i], chain);
     is_ready = is_ready && probe_put(rig, &objects[KEPT]) == CATENA_OK &&
@@ -62,11 +57,25 @@ static bool is_replica(struct rig *rig, const struct host *node)
 {
     uint32_t found = 0;
     uint32_t nodes[RIG_NODES_MAX];
-    for (size_t i = probe_locate(rig, &objects[KEPT], &found, nodes); i-- > 0;) {
+    for (size_t i = probe_locate(rig, &objects[MISSED], &found, nodes); i-- > 0;) {
         if (nodes[i] == node->id)
             return true;
     }
     return false;
+}
+
+/* A split that is under way may end until the chain is down, and again once it serves. */
+static bool locate_objects(struct rig *rig, void *unused)
+{
+    uint32_t nodes[RIG_NODES_MAX];
+    bool is_known = probe_locate(rig, &objects[MISSED], &chain, nodes) > 0;
+    (void)unused;
+    for (size_t i = 0; is_known && i < OBJECTS; i++) {
+        uint32_t found = 0;
+        is_known = probe_locate(rig, &objects[i], &found, nodes) > 0;
+        is_moved[i] = found != chain;
+    }
+    return is_known;
 }
 
 static bool is_restarted(struct rig *rig, void *context)
@@ -110,7 +119,7 @@ static bool has_lost_values(const struct host *node)
 static struct host *make_stale_copy(struct rig *rig)
 {
     uint32_t nodes[RIG_NODES_MAX];
-    size_t count = probe_locate(rig, &objects[KEPT], &chain, nodes);
+    size_t count = probe_locate(rig, &objects[MISSED], &chain, nodes);
     if (count == 0)
         return NULL;
     struct host *stale = rig_node(rig, nodes[prng_below(&rig->prng, count)]);
@@ -123,7 +132,7 @@ static struct host *make_stale_copy(struct rig *rig)
         if (probe_put(rig, &objects[i]) != CATENA_OK)
             return NULL;
     }
-    count = probe_locate(rig, &objects[KEPT], &chain, nodes);
+    count = probe_locate(rig, &objects[MISSED], &chain, nodes);
     for (size_t i = 0; i < count; i++) {
         rig_node(rig, nodes[i])->is_taken_away = true;
         rig_kill(rig, rig_node(rig, nodes[i]));
@@ -133,16 +142,19 @@ static struct host *make_stale_copy(struct rig *rig)
 
 static void restart(struct rig *rig, struct host *stale)
 {
-    rig_say(rig, "chain %u from %s", chain, stale->name);
     rig->has_restarted_chain = true;
     stale->is_taken_away = false;
     rig_start(rig, stale);
-    if (!rig_expect(rig, PROMISE_ORDERS, rig_until(rig, LIMIT_US, is_restarted, stale),
+    bool is_located = rig_wait(rig, SETTLE_US) && rig_until(rig, LIMIT_US, locate_objects, NULL);
+    rig_say(rig, "chain %u from %s", chain, stale->name);
+    if (!rig_expect(rig, PROMISE_ORDERS,
+                    is_located && rig_until(rig, LIMIT_US, is_restarted, stale),
                     "chain %u was not restarted from %s", chain, stale->name))
         return;
-    objects[REPLACED] = probe_replacing(&objects[REPLACED]);
-    bool serves = probe_put(rig, &objects[REPLACED]) == CATENA_OK &&
-                  probe_delete(rig, &objects[DELETED]) == CATENA_OK;
+    if (!is_moved[REPLACED])
+        objects[REPLACED] = probe_replacing(&objects[REPLACED]);
+    bool serves = (is_moved[REPLACED] || probe_put(rig, &objects[REPLACED]) == CATENA_OK) &&
+                  (is_moved[DELETED] || probe_delete(rig, &objects[DELETED]) == CATENA_OK);
     (void)rig_expect(rig, PROMISE_RESCUED, serves, "the restarted chain takes no writes: %s",
                      catena_error_text());
 }
@@ -213,11 +225,15 @@ static const char *find_fault(struct rig *rig)
         return "an object that the stale copy had cannot be read";
     if (!is_recovered(rig, &objects[MISSED]))
         return "an object that the stale copy had missed was not recovered";
-    if (!is_recovered(rig, &objects[LOCKED]))
+    for (size_t i = 0; i < OBJECTS; i++) {
+        if (is_moved[i] && probe_get(rig, &objects[i]) != CATENA_OK)
+            return "an object that a split had moved to another chain cannot be read";
+    }
+    if (!is_moved[LOCKED] && !is_recovered(rig, &objects[LOCKED]))
         return "a locked version that the stale copy had missed was not recovered";
     if (probe_get(rig, &objects[REPLACED]) != CATENA_OK)
         return "a write after the restart was replaced";
-    if (probe_get(rig, &objects[DELETED]) != CATENA_NO_KEY)
+    if (!is_moved[DELETED] && probe_get(rig, &objects[DELETED]) != CATENA_NO_KEY)
         return "an object that was deleted after the restart is back";
     return NULL;
 }
