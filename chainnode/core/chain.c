@@ -200,8 +200,10 @@ static void become_member(struct cn_core *core, struct cn_chain *chain, enum cn_
         become_nothing(core, chain);
         return;
     }
-    bool is_recovered =
-        chain->role == CN_ROLE_NONE && !chain->is_complete && chain->content.is_loss_accepted;
+    bool restarts = role == CN_ROLE_SINGLE && cn_is_new_to_restart(chain);
+    bool is_partial = chain->role == CN_ROLE_NONE && chain->is_on_disk &&
+                      (!chain->is_complete || chain->is_syncing);
+    bool is_recovered = is_partial && chain->content.is_loss_accepted;
     /* A recovery that has lost the state record cannot tell a member from half a copy. */
     bool is_prefix = is_recovered && chain->content.is_prefix && chain->was_member;
     if (chain->role == CN_ROLE_JOINER &&
@@ -223,8 +225,9 @@ static void become_member(struct cn_core *core, struct cn_chain *chain, enum cn_
     chain->is_syncing = false;
     if (was_head && !cn_is_head(chain))
         cn_waiters_refuse(core, chain);
-    bool gives_up = role == CN_ROLE_SINGLE && cn_is_restarted_now(chain) && cn_lacks_records(chain);
-    if (gives_up)
+    bool gives_up = restarts && cn_lacks_records(chain);
+    /* Half a replica knows of no gap, but its records need not agree with each other (R159). */
+    if (gives_up || (restarts && is_partial && !is_recovered))
         cn_lost_records_accept(core, chain);
     if (chain->txns.state != CN_TXNS_COMPLETE)
         cn_txns_load(core, chain);
@@ -236,7 +239,7 @@ static void become_member(struct cn_core *core, struct cn_chain *chain, enum cn_
         cn_sessions_end(chain);
     if (err != ERR_OK)
         cn_disk_failed(core, err);
-    else if (gives_up || (is_recovered && cn_is_restarted_now(chain)))
+    else if (gives_up || (restarts && is_recovered))
         cn_lost_ranges_restart(core, chain, was_serving || is_prefix);
     cn_entries_trim(core, chain);
     chain->mark_due = true; /* both unasked: R9 */
@@ -251,7 +254,6 @@ static void become_member(struct cn_core *core, struct cn_chain *chain, enum cn_
 void cn_enter_epoch(struct cn_core *core, struct cn_chain *chain)
 {
     PRE(chain->row.epoch >= chain->epoch);
-    bool is_restarted = cn_is_restarted_after(chain, chain->epoch);
     chain->epoch = chain->row.epoch;
     end_epoch(core, chain);
     enum cn_role role = role_in(core, &chain->row);
@@ -259,7 +261,8 @@ void cn_enter_epoch(struct cn_core *core, struct cn_chain *chain)
     /* A joiner whose resync has not ended is named as a member only by chain-restart-from, whose
      * epoch it may have missed. Older feature levels do not record that in the row. */
     if (before == CN_ROLE_JOINER && role == CN_ROLE_SINGLE &&
-        chain->target.state != CN_TARGET_DONE && (is_restarted || core->features < FEATURES_RESCUE))
+        chain->target.state != CN_TARGET_DONE &&
+        (cn_is_new_to_restart(chain) || core->features < FEATURES_RESCUE))
         become_nothing(core, chain);
     chain->is_held_back = role != CN_ROLE_NONE && cn_role_must_wait(core, chain, role);
     if (chain->is_held_back)

@@ -94,6 +94,8 @@ static void write_state(struct cn_core *core, struct cn_chain *chain, struct kv_
         const struct cn_entry *entry = cn_entry_at(chain, chain->apply_emitted);
         row.committed = entry->update.origin;
         row.digest = entry->digest;
+        if (cn_is_serving(chain) && core->now_us < core->lease_until_us)
+            chain->content.written_ms = core->wall_ms;
     }
     cn_state_row_put(batch, chain->id, &row);
     cn_lineage_write(core, chain, batch);

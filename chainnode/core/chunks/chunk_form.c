@@ -3,6 +3,7 @@
 #include "chainnode/core/format/coding_record.h"
 #include "chainnode/core/format/rows_codec.h"
 #include "chainnode/core/state/rows_log.h"
+#include "chainnode/core/state/state.h"
 
 /* The ranges of a full resync may be newer than the entry. If the source has purged the chunk, no
  * later entry would delete it again here. */
@@ -17,14 +18,6 @@ static bool was_purged_at_source(const struct cn_core *core, const struct cn_cha
     bool is_absent = err == ERR_OK && head == NULL;
     buf_unref(head);
     return is_absent;
-}
-
-bool cn_is_restarted_since(const struct cn_chain *chain, struct origin attempt)
-{
-    for (uint32_t i = 0; i < chain->row.restarts_count; i++)
-        if (chain->row.restarts[i].epoch > attempt.epoch)
-            return !PLANTED(R100_RESTART_IGNORED);
-    return false;
 }
 
 /* R101: a stale replica applies its whole log. A later head may have dropped the last entries, and

@@ -10,7 +10,4 @@ void cn_apply_coding_record(struct cn_core *core, struct cn_chain *chain,
 void cn_apply_decoded(struct cn_core *core, struct cn_chain *chain, const struct cn_entry *entry,
                       struct kv_batch *batch);
 
-/* Whether an operator has restarted the chain since the attempt began (R62). */
-bool cn_is_restarted_since(const struct cn_chain *chain, struct origin attempt);
-
 #endif

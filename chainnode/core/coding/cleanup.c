@@ -196,8 +196,10 @@ static enum err visit_begun(struct cn_core *core, struct cn_chain *chain,
     if (err != ERR_OK && err != ERR_NOT_FOUND)
         return err;
     /* The history that a restart lost may have completed it, for a set-aside copy (R100). */
-    bool may_be_coded = err == ERR_OK || cn_is_restarted_since(chain, attempt->begun) ||
-                        cn_stubs_name_attempt(&core->kv, chain->id, &stripe) == ERR_OK;
+    bool may_be_coded =
+        err == ERR_OK ||
+        (cn_is_restarted_since(chain, attempt->begun) && !PLANTED(R100_RESTART_IGNORED)) ||
+        cn_stubs_name_attempt(&core->kv, chain->id, &stripe) == ERR_OK;
     if (may_be_coded && !PLANTED(R99_BEGUN_MEANS_FAILED))
         cn_attempt_order(core, chain, CN_CODING_BEGUN, attempt, NULL);
     else

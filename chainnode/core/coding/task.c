@@ -11,6 +11,7 @@
 #include "chainnode/core/objects/coding_queue.h"
 #include "chainnode/core/replica/group_map.h"
 #include "chainnode/core/replica/rotten.h"
+#include "chainnode/core/state/state.h"
 #include "chainnode/core/write/admission.h"
 
 enum { STALL_PERIODS = 100, TURN_PERIODS = 50 }; /* of cn_options.idle_us */

@@ -9,9 +9,11 @@ enum {
     FORMAT = 1,
     FORMAT_COUNTS = 2, /* older releases take it for no sum: they would not keep the counts */
     FORMAT_PRUNED = 3, /* nor know of what was given away */
+    FORMAT_TIME = 4,   /* with the time of the last write */
     SUM_BYTES = 1 + 16 + 8 + 24 + 1,
     SUM_COUNTS_BYTES = SUM_BYTES + 8,
     SUM_PRUNED_BYTES = SUM_COUNTS_BYTES + 4,
+    SUM_TIME_BYTES = SUM_PRUNED_BYTES + 8,
     COUNT_BYTES = 1 + 32,
     SUM_RELATIVE = 1,
     SUM_PROVISIONAL = 2,
@@ -29,7 +31,9 @@ struct cn_key cn_key_sum(uint32_t chain)
 
 bool cn_sum_row_decode(struct slice value, struct cn_sum_row *ret_row)
 {
-    bool has_pruned = value.length == SUM_PRUNED_BYTES && value.data[0] == FORMAT_PRUNED;
+    bool has_time = value.length == SUM_TIME_BYTES && value.data[0] == FORMAT_TIME;
+    bool has_pruned =
+        has_time || (value.length == SUM_PRUNED_BYTES && value.data[0] == FORMAT_PRUNED);
     bool has_counts =
         has_pruned || (value.length == SUM_COUNTS_BYTES && value.data[0] == FORMAT_COUNTS);
     if (!has_counts && (value.length != SUM_BYTES || value.data[0] != FORMAT))
@@ -50,15 +54,19 @@ bool cn_sum_row_decode(struct slice value, struct cn_sum_row *ret_row)
         .is_prefix = (flags & SUM_PREFIX) != 0,
         .counts = has_counts ? bytes_get_u64(in + 49) : 0,
         .pruned = has_pruned ? bytes_get_u32(in + 57) : 0,
+        .written_ms = has_time ? bytes_get_u64(in + 61) : 0,
     };
     return true;
 }
 
 void cn_sum_row_put(struct kv_batch *batch, uint32_t chain, const struct cn_sum_row *row)
 {
-    uint8_t value[SUM_PRUNED_BYTES] = {FORMAT};
+    uint8_t value[SUM_TIME_BYTES] = {FORMAT};
     size_t length = SUM_BYTES;
-    if (row->pruned != 0) {
+    if (row->written_ms != 0) {
+        value[0] = FORMAT_TIME;
+        length = SUM_TIME_BYTES;
+    } else if (row->pruned != 0) {
         value[0] = FORMAT_PRUNED;
         length = SUM_PRUNED_BYTES;
     } else if (row->counts != 0) {
@@ -77,6 +85,7 @@ void cn_sum_row_put(struct kv_batch *batch, uint32_t chain, const struct cn_sum_
                           (row->is_prefix ? SUM_PREFIX : 0));
     bytes_put_u64(value + SUM_BYTES, row->counts);
     bytes_put_u32(value + SUM_COUNTS_BYTES, row->pruned);
+    bytes_put_u64(value + SUM_PRUNED_BYTES, row->written_ms);
     struct cn_key key = cn_key_sum(chain);
     kv_batch_put(batch, CN_FAMILY_META, cn_key_slice(&key), slice_of(value, length), NULL);
 }

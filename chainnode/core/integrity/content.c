@@ -147,7 +147,8 @@ enum err cn_content_load(struct cn_core *core, struct cn_chain *chain,
                                              .is_relative = row.is_relative,
                                              .is_provisional = row.is_provisional,
                                              .is_loss_accepted = row.is_loss_accepted,
-                                             .is_prefix = row.is_prefix};
+                                             .is_prefix = row.is_prefix,
+                                             .written_ms = row.written_ms};
     return ERR_OK;
 }
 
@@ -165,6 +166,7 @@ void cn_content_write(const struct cn_core *core, const struct cn_chain *chain,
         .is_loss_accepted = chain->content.is_loss_accepted,
         .counts = chain->counts.id,
         .pruned = core->features < FEATURES_PRUNED ? 0 : chain->pruned,
+        .written_ms = core->features < FEATURES_WRITE_TIME ? 0 : chain->content.written_ms,
     };
     cn_sum_row_put(batch, chain->id, &row);
 }

@@ -19,9 +19,54 @@ static bool is_absent(const struct kv *kv, unsigned family, struct cn_key key)
     return !is_there;
 }
 
-/* The null version comes first, whatever its age; the others follow, newest first. */
-static bool is_newest(const struct kv *kv, uint32_t chain, const struct cn_object_key *name,
-                      struct origin made)
+/* The head of a record, decoded. */
+struct stored {
+    enum err err;     /* ERR_NOT_FOUND: there is no such record */
+    struct buf *head; /* `row` points into it */
+    struct cn_object_row row;
+};
+
+static struct stored read_stored(const struct kv *kv, const struct cn_key *key)
+{
+    struct stored stored = {0};
+    stored.err = cn_object_head_get(kv, cn_key_slice(key), &stored.head);
+    if (stored.err == ERR_OK && stored.head == NULL)
+        stored.err = ERR_NOT_FOUND;
+    else if (stored.err == ERR_OK && !cn_object_row_decode(buf_slice(stored.head), &stored.row))
+        stored.err = ERR_CORRUPT;
+    return stored;
+}
+
+/* An object from before versioning is its key's null version. */
+static struct origin made_of(const struct cn_object_row *row)
+{
+    return row->kind != 0 ? row->made : row->version;
+}
+
+static struct cn_key version_key(uint32_t chain, const struct cn_object_key *name,
+                                 const struct cn_object_row *row)
+{
+    bool is_null = row->kind == 0 || (row->kind & CN_VERSION_NULL) != 0;
+    return cn_key_version(chain, name->bucket, name->name, is_null ? WIRE_ID_NULL : row->made);
+}
+
+/* Whether `other` is absent, an older version, or an older state of the same version. */
+static bool is_behind(const struct stored *other, const struct cn_object_row *row)
+{
+    if (other->err != ERR_OK)
+        return other->err == ERR_NOT_FOUND;
+    const struct cn_object_row *old = &other->row;
+    int order = origin_compare(made_of(old), made_of(row));
+    bool is_same = old->size == row->size && old->checksum == row->checksum &&
+                   slice_equal(old->meta, row->meta) && old->protection == row->protection &&
+                   old->retain_ms == row->retain_ms;
+    return order < 0 || (order == 0 && !is_same && origin_compare(old->version, row->version) < 0);
+}
+
+/* ERR_NOT_FOUND: no version of the key was made later. The null version comes first, whatever its
+ * age; the others follow, newest first. */
+static enum err find_newer(const struct kv *kv, uint32_t chain, const struct cn_object_key *name,
+                           struct origin made)
 {
     struct cn_key from = cn_key_version(chain, name->bucket, name->name, WIRE_ID_NULL);
     struct cn_key to = cn_key_versions_end(chain, name->bucket, name->name);
@@ -29,31 +74,62 @@ static bool is_newest(const struct kv *kv, uint32_t chain, const struct cn_objec
         kv_scan_heads(kv, CN_FAMILY_OBJECTS, cn_key_slice(&from), cn_key_slice(&to));
     bool has_newer = false;
     struct cn_object_row row;
-    for (unsigned i = 0; i < 2 && !has_newer && kv_scan_next(&versions); i++)
-        has_newer =
-            !cn_object_row_decode(versions.value, &row) || origin_compare(row.made, made) > 0;
-    return kv_scan_end(&versions) == ERR_OK && !has_newer;
+    for (unsigned i = 0; i < 2 && !has_newer && kv_scan_next(&versions); i++) {
+        if (!cn_object_row_decode(versions.value, &row))
+            versions.err = ERR_CORRUPT;
+        else
+            has_newer = origin_compare(row.made, made) > 0;
+    }
+    enum err err = kv_scan_end(&versions);
+    return err == ERR_OK && !has_newer ? ERR_NOT_FOUND : err;
+}
+
+static bool lacks_version(const struct kv *kv, uint32_t chain, const struct cn_object_key *name,
+                          const struct cn_object_row *object)
+{
+    if (object->kind == 0 && find_newer(kv, chain, name, object->version) != ERR_OK)
+        return false;
+    struct cn_key key = version_key(chain, name, object);
+    struct stored version = read_stored(kv, &key);
+    bool lacks = is_behind(&version, object);
+    buf_unref(version.head);
+    return lacks;
+}
+
+/* An object that is the only record of its version stays until that has been written from it. */
+static bool is_not_shown(const struct kv *kv, uint32_t chain, const struct cn_object_key *name,
+                         const struct cn_object_row *version)
+{
+    struct cn_key key = cn_key_object(chain, name->bucket, name->name);
+    struct stored object = read_stored(kv, &key);
+    bool is_wrong = is_behind(&object, version) &&
+                    (object.err == ERR_OK ? !lacks_version(kv, chain, name, &object.row)
+                                          : (version->kind & CN_VERSION_MARKER) == 0);
+    buf_unref(object.head);
+    return is_wrong && find_newer(kv, chain, name, version->made) == ERR_NOT_FOUND;
 }
 
 static bool mend_version(const struct kv *kv, uint32_t chain, const struct cn_object_key *name,
                          struct slice value, struct kv_batch *batch)
 {
     struct cn_object_row row;
-    if (!cn_object_row_decode(value, &row) || row.kind == 0 || (row.kind & CN_VERSION_MARKER) != 0)
+    if (!cn_object_row_decode(value, &row) ||
+        !(name->is_version ? is_not_shown : lacks_version)(kv, chain, name, &row))
         return false;
-    struct origin id = (row.kind & CN_VERSION_NULL) != 0 ? WIRE_ID_NULL : row.made;
+    if (batch == NULL)
+        return true;
     struct cn_key other = name->is_version ? cn_key_object(chain, name->bucket, name->name)
-                                           : cn_key_version(chain, name->bucket, name->name, id);
-    if (!is_absent(kv, CN_FAMILY_OBJECTS, other) ||
-        (name->is_version && !is_newest(kv, chain, name, row.made)))
-        return false;
-    if (batch != NULL) {
-        struct buf *bytes =
-            buf_copy(slice_of(value.data + row.value_offset, value.length - row.value_offset));
-        row.kind ^= CN_VERSION_SHOWN;
-        cn_version_row_put(batch, &other, &row, bytes);
-        buf_unref(bytes);
+                                           : version_key(chain, name, &row);
+    if ((row.kind & CN_VERSION_MARKER) != 0) {
+        kv_batch_delete(batch, CN_FAMILY_OBJECTS, cn_key_slice(&other));
+        return true;
     }
+    struct buf *bytes =
+        buf_copy(slice_of(value.data + row.value_offset, value.length - row.value_offset));
+    row.made = made_of(&row);
+    row.kind = row.kind == 0 ? CN_VERSION_HAS | CN_VERSION_NULL : row.kind ^ CN_VERSION_SHOWN;
+    cn_version_row_put(batch, &other, &row, bytes);
+    buf_unref(bytes);
     return true;
 }
 

@@ -1,6 +1,7 @@
-/* Records that belong together, of which a replica has given up one (R64):
+/* Records that belong together, of which a replica has given up one, or has only an older
+ * state of it (R64):
  *
- *   a key's newest version and its copy under the key itself   the other one is written again
+ *   a key's newest version and its copy under the key itself   the older one is written again
  *   a part and its multipart upload                            the part is deleted
  *   a change and the ledger that covers it                     the change is deleted */
 #ifndef CATENA_CHAINNODE_CORE_RECORD_LINKS_H

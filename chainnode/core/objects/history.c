@@ -213,7 +213,8 @@ enum err cn_ledger_get(struct cn_core *core, const struct cn_chain *chain, uint6
     if (value.length == LEDGER_BYTES)
         *ret_ledger = (struct cn_ledger){.first = bytes_get_u64(value.data),
                                          .next = bytes_get_u64(value.data + 8),
-                                         .bytes = bytes_get_u64(value.data + 16)};
+                                         .bytes = bytes_get_u64(value.data + 16),
+                                         .version = row.version};
     else if (row.exists)
         err = ERR_CORRUPT;
     cn_object_state_release(&row);

@@ -11,7 +11,8 @@
 struct cn_ledger {
     uint64_t first;
     uint64_t next;
-    uint64_t bytes; /* of their rows */
+    uint64_t bytes;        /* of their rows */
+    struct origin version; /* of the entry that changed it last */
 };
 
 /* After every entry with lsn <= limit; {1, 1, 0} if there has been no change. */

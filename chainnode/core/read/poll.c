@@ -2,6 +2,7 @@
 
 #include "chainnode/core/integrity/proof.h"
 #include "chainnode/core/objects/history.h"
+#include "chainnode/core/read/feed_cursor.h"
 #include "chainnode/core/replica/read_wait.h"
 #include "chainnode/core/replica/refuse.h"
 #include "chainnode/core/replica/rotten.h"
@@ -121,23 +122,21 @@ static enum err read_chain(struct cn_core *core, const struct cn_chain *chain,
     struct cn_ledger ledger;
     uint64_t limit = PLANTED(R56_UNDECIDED_TOLD) ? UINT64_MAX : chain->committed;
     enum err err = cn_ledger_get(core, chain, request->bucket, limit, &ledger);
+    if (err == ERR_OK && cursor->next != 0)
+        err = cn_cursor_check(core, chain, request->bucket, &ledger, cursor->next);
     if (err != ERR_OK)
         return err;
-    if (cursor->next == 0)
-        cursor->next = ledger.next;
-    if (cursor->next < ledger.first && PLANTED(R56_GAP_PASSED))
-        cursor->next = ledger.first;
-    /* Ahead: an operator has restarted the chain from an older copy. */
-    if (cursor->next < ledger.first || cursor->next > ledger.next)
-        return ERR_HISTORY_GONE;
-    for (; cursor->next < ledger.next; cursor->next++, answer->read++) {
+    uint64_t number = cursor->next == 0 ? ledger.next : cn_cursor_number(cursor->next);
+    if (number < ledger.first && PLANTED(R56_GAP_PASSED))
+        number = ledger.first;
+    for (; number < ledger.next; number++, answer->read++) {
         if (answer->count == answer->limit || answer->read == READ_MAX ||
             answer->keys_bytes >= KEYS_BYTES_MAX) {
             answer->is_truncated = true;
             break;
         }
         struct wire_change change;
-        err = cn_change_get(core, chain, request->bucket, cursor->next, &change);
+        err = cn_change_get(core, chain, request->bucket, number, &change);
         if (err != ERR_OK)
             return err == ERR_NOT_FOUND ? ERR_CORRUPT : err;
         if (!slice_starts_with(change.key, request->prefix) ||
@@ -148,6 +147,7 @@ static enum err read_chain(struct cn_core *core, const struct cn_chain *chain,
         answer->items[answer->count++] = change;
         answer->keys_bytes += change.key.length;
     }
+    cursor->next = cn_cursor_move(core, chain, cursor->next, number);
     return ERR_OK;
 }
 
@@ -272,7 +272,8 @@ static void run_load(void *context, const struct kv *store)
     for (uint32_t step = 0; step < request->cursors_count; step++) {
         const struct wire_cursor *cursor =
             &request->cursors[(load->first_cursor + step) % request->cursors_count];
-        left -= cn_history_load(&kv, cursor->chain, request->bucket, cursor->next, left);
+        left -= cn_history_load(&kv, cursor->chain, request->bucket, cn_cursor_number(cursor->next),
+                                left);
     }
 }
 

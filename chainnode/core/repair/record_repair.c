@@ -21,10 +21,11 @@
 
 /* A chain that lacks a replica asks again after a pause, because a stale one may wait to rejoin. */
 enum { LOOK_AGAIN_US = 1000000, ASK_AGAIN_US = 10000000 };
+enum { MEND_RECORDS = 1024, MEND_PAUSE_US = 5000 };
 
 #define OWN_GAPS UINT32_MAX
 
-enum phase { PHASE_HISTORY, PHASE_ASKING, PHASE_CHOSEN };
+enum phase { PHASE_HISTORY, PHASE_ASKING, PHASE_CHOSEN, PHASE_PAUSED };
 
 struct cn_record_repair {
     struct cn_chain *chain;
@@ -44,6 +45,7 @@ struct cn_record_repair {
      * This is the end of that range. */
     struct cn_key former_end;
     struct cn_offers offers;
+    struct buf *mend_from; /* not NULL: the search for lone records goes on at this key */
 };
 
 void cn_record_repair_free(struct cn_core *core)
@@ -53,6 +55,7 @@ void cn_record_repair_free(struct cn_core *core)
         return;
     cn_offers_release(&repair->offers);
     buf_unref(repair->cursor);
+    buf_unref(repair->mend_from);
     cn_gaps_release(&repair->gaps);
     mem_free(repair);
     core->repair.records = NULL;
@@ -321,6 +324,8 @@ void cn_recv_records_fetched(struct cn_core *core, const struct cn_event *event)
 
 static void pursue(struct cn_core *core, struct cn_record_repair *repair)
 {
+    if (repair->phase == PHASE_PAUSED)
+        repair->phase = PHASE_CHOSEN;
     if (repair->phase == PHASE_HISTORY) {
         core->repair.records_due_us = core->now_us;
         if (!cn_gap_history_read(core, repair->chain, &repair->history_cursor))
@@ -548,6 +553,33 @@ static bool give_up_records(struct cn_core *core, const struct cn_gaps *gaps,
     return batch->count > before;
 }
 
+/* A verification lists only the first lone records, and half a replica may have millions. So the
+ * others are searched here, a few in each batch. False: the search has ended. */
+static bool mend_further(struct cn_core *core, struct cn_record_repair *repair,
+                         struct kv_batch *batch)
+{
+    struct buf *from = repair->mend_from;
+    struct cn_key end = cn_key_chain(repair->chain->id + 1);
+    struct kv_scan records =
+        kv_scan_heads(&core->kv, CN_FAMILY_OBJECTS, buf_slice(from), cn_key_slice(&end));
+    repair->mend_from = NULL;
+    for (unsigned i = 0; repair->mend_from == NULL && kv_scan_next(&records); i++) {
+        struct buf *whole = NULL;
+        if (i == MEND_RECORDS)
+            repair->mend_from = buf_copy(records.key);
+        else if (cn_record_link_mend(&core->kv, CN_FAMILY_OBJECTS, records.key, records.value,
+                                     NULL) &&
+                 kv_get(&core->kv, CN_FAMILY_OBJECTS, records.key, &whole) == ERR_OK &&
+                 whole != NULL)
+            (void)cn_record_link_mend(&core->kv, CN_FAMILY_OBJECTS, records.key, buf_slice(whole),
+                                      batch);
+        buf_unref(whole);
+    }
+    bool goes_on = kv_scan_end(&records) == ERR_OK && repair->mend_from != NULL;
+    buf_unref(from);
+    return goes_on;
+}
+
 static void restore(struct cn_core *core, struct cn_chain *chain, const struct cn_offers *offers,
                     struct kv_batch *batch)
 {
@@ -568,11 +600,27 @@ void cn_record_repair_write(struct cn_core *core, struct cn_job_batch *out)
     out->needs_sync = true;
     struct cn_record_repair *repair = core->repair.records;
     struct cn_chain *chain = repair->chain;
+    const struct cn_gaps *found = &chain->lost.found;
     bool has_progress = true;
-    if (chain->content.is_loss_accepted)
-        has_progress = may_repair(chain) && give_up_records(core, &chain->lost.found, out->batch);
-    else if (may_repair(chain) && choose_again(core, repair))
-        restore(core, chain, &repair->offers, out->batch);
+    bool goes_on = false;
+    if (!chain->content.is_loss_accepted) {
+        if (may_repair(chain) && choose_again(core, repair))
+            restore(core, chain, &repair->offers, out->batch);
+    } else if (repair->mend_from != NULL) {
+        goes_on = may_repair(chain) && mend_further(core, repair, out->batch);
+    } else {
+        has_progress = may_repair(chain) && give_up_records(core, found, out->batch);
+        goes_on = has_progress && found->count == CN_GAPS_MAX &&
+                  found->items[CN_GAPS_MAX - 1].family == CN_FAMILY_OBJECTS;
+        if (goes_on)
+            repair->mend_from = buf_ref(found->items[CN_GAPS_MAX - 1].to);
+    }
+    if (goes_on) { /* the chain applies its entries meanwhile */
+        repair->phase = PHASE_PAUSED;
+        core->repair.records_due_us = core->now_us + MEND_PAUSE_US;
+        cn_chain_touch(core, chain);
+        return;
+    }
     chain->lost.has_deficit = false; /* the next verification says how it stands */
     if (has_progress)
         cn_proof_want_now(core, chain);

@@ -60,14 +60,9 @@ void cn_lineage_delete(struct cn_chain *chain, struct kv_batch *batch)
     chain->lineage = (struct cn_lineage){0};
 }
 
-static uint64_t newest_restart(const struct cn_row *row)
-{
-    return row->restarts_count == 0 ? 0 : row->restarts[row->restarts_count - 1].epoch;
-}
-
 static bool is_outdated(const struct cn_chain *chain)
 {
-    return chain->lineage.restart_epoch != newest_restart(&chain->row) ||
+    return chain->lineage.restart_epoch != cn_restart_epoch(chain) ||
            (chain->lineage.is_known && chain->lineage.splits != chain->row.splits);
 }
 
@@ -88,7 +83,7 @@ void cn_lineage_write(const struct cn_core *core, struct cn_chain *chain, struct
     bool is_first = !chain->lineage.is_known && core->features >= FEATURES_RESCUE;
     bool has_log = chain->role != CN_ROLE_NONE || (chain->is_log_kept && !chain->is_replaying);
     if (has_log && (is_first || is_outdated(chain)))
-        cn_lineage_put(chain, newest_restart(&chain->row), chain->row.splits, batch);
+        cn_lineage_put(chain, cn_restart_epoch(chain), chain->row.splits, batch);
 }
 
 /* ---- rows ---- */
@@ -114,17 +109,14 @@ bool cn_row_has_live_member(const struct cn_core *core, const struct cn_row *row
     return false;
 }
 
-bool cn_is_restarted_after(const struct cn_chain *chain, uint64_t epoch)
-{
-    return newest_restart(&chain->row) > epoch;
-}
-
-bool cn_is_restarted_now(const struct cn_chain *chain)
-{
-    return newest_restart(&chain->row) == chain->row.epoch;
-}
-
 /* ---- restarts ---- */
+
+/* The position speaks for a copy whose lineage record is lost. */
+bool cn_is_new_to_restart(const struct cn_chain *chain)
+{
+    return cn_restart_epoch(chain) > chain->lineage.restart_epoch &&
+           cn_is_restarted_since(chain, chain->applied);
+}
 
 /* An incomplete copy may have records that are newer than its position. */
 static bool is_ahead(const struct cn_chain *copy, const struct cn_row *row,

@@ -25,10 +25,9 @@ void cn_lineage_delete(struct cn_chain *chain, struct kv_batch *batch);
 bool cn_row_counts_on_me(const struct cn_core *core, const struct cn_row *row);
 /* Another node that the masters call alive is a member. */
 bool cn_row_has_live_member(const struct cn_core *core, const struct cn_row *row);
-/* The chain was restarted in a later epoch than this one. */
-bool cn_is_restarted_after(const struct cn_chain *chain, uint64_t epoch);
-/* The chain's row is the one that chain-restart-from made. */
-bool cn_is_restarted_now(const struct cn_chain *chain);
+/* The copy here has had no role since the chain's newest restart. If the row makes it the only
+ * member, the chain restarts from it, whether or not the node has seen the restart's own epoch. */
+bool cn_is_new_to_restart(const struct cn_chain *chain);
 
 /* Whether the copy may have updates that restarts of its chain lost. *ret_restart: the epoch of the
  * newest of these restarts, and the lowest of their positions. */

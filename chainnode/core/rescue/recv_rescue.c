@@ -106,6 +106,8 @@ static bool describe_stale(const struct cn_core *core, const struct cn_chain *ch
     if (chain->is_syncing || !chain->is_complete || chain->proof.is_rotten ||
         cn_lacks_records(chain))
         copy.flags |= WIRE_COPY_INCOMPLETE;
+    else
+        copy.written_ms = chain->content.written_ms;
     if (core->is_full && copy.state != WIRE_COPY_STALE)
         copy.flags |= WIRE_COPY_NO_SPACE;
     count_objects(core, chain, &copy);

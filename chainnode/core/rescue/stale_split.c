@@ -86,6 +86,7 @@ static void end(struct cn_core *core, struct cn_chain *chain, const struct cn_ch
         .is_syncing = !is_complete,
     };
     chain->pruned = job->splits;
+    chain->content.written_ms = source->content.written_ms;
     cn_state_row_put(batch, chain->id, &state);
     cn_content_write(core, chain, &state, batch);
     if (source->lineage.is_known)

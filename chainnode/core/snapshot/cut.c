@@ -8,10 +8,11 @@
 #include "chainnode/core/write/admission.h"
 
 /* With a map older than the chain's configuration, a hold may be long over (R37). A replica that
- * lacks records may lack the list. */
+ * lacks records may lack the list, and one that gives records up still changes others (R64). */
 bool cn_may_change_cuts(const struct cn_core *core, const struct cn_chain *chain)
 {
-    return cn_is_head(chain) && !chain->is_halted && !chain->proof.is_lossy && !core->is_dead &&
+    return cn_is_head(chain) && !chain->is_halted && !chain->proof.is_lossy &&
+           !chain->content.is_loss_accepted && !core->is_dead &&
            core->map_version >= chain->row.version &&
            chain->row.members_count >= chain->row.write_floor && cn_may_admit_own(chain);
 }

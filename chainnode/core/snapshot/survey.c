@@ -123,11 +123,12 @@ static unsigned survey_bucket(struct cn_core *core, const struct cn_chain *chain
     return work;
 }
 
-/* A replica that is about to be repaired or replaced has lost nothing yet. */
+/* A replica that is about to be repaired or replaced has lost nothing yet. One that the chain was
+ * restarted from has, and may stay corrupt for long if it lacks many chunks. */
 static bool has_lost_records(const struct cn_chain *chain)
 {
     return chain != NULL && cn_is_serving(chain) && digest_of(chain) != 0 &&
-           (!chain->proof.is_lossy || chain->lost.is_lost);
+           (!chain->proof.is_lossy || chain->lost.is_lost || chain->content.is_loss_accepted);
 }
 
 static void survey_records(struct cn_core *core, struct cn_survey_pass *pass)

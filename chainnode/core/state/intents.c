@@ -3,6 +3,7 @@
 #include "base/hash.h"
 #include "chainnode/core/format/txn_record.h"
 #include "chainnode/core/state/effects.h"
+#include "chainnode/core/state/keys.h"
 #include "chainnode/core/state/state.h"
 #include "chainnode/core/types/spaces.h"
 
@@ -66,6 +67,23 @@ static void activate(struct cn_core *core, struct cn_chain *chain)
     core->txns.is_active = true;
 }
 
+static uint64_t restart_epoch_of(const struct cn_core *core, uint32_t id)
+{
+    const struct cn_chain *chain = cn_chain_get(core, id);
+    return chain == NULL ? 0 : cn_restart_epoch(chain);
+}
+
+uint64_t cn_txn_restarts(const struct cn_core *core, const struct cn_txn_record *record)
+{
+    const struct cn_txn_name *name = &record->name;
+    if (!record->is_commit && core->chain_count > 0)
+        return restart_epoch_of(core, cn_txn_chain_of(core, name->home_bucket, name->home_key));
+    uint64_t sum = 0;
+    for (uint32_t i = 0; i < record->participants_count; i++)
+        sum += restart_epoch_of(core, record->participants[i].chain);
+    return sum;
+}
+
 struct cn_txn *cn_intents_add(struct cn_core *core, struct cn_chain *chain, struct slice key,
                               struct origin origin, struct buf *value)
 {
@@ -80,6 +98,7 @@ struct cn_txn *cn_intents_add(struct cn_core *core, struct cn_chain *chain, stru
     txn->origin = origin;
     txn->map_version = core->map_version;
     txn->since_us = core->now_us;
+    txn->restarts = cn_txn_restarts(core, &record);
     txn->outcome = record.is_commit ? CN_TXN_COMMITTED : CN_TXN_UNDECIDED;
     txn->due_us = record.is_commit ? 0 : core->now_us + (uint64_t)BOUND_INTENT_MS * 1000;
     link_intent(core, txn, cn_intent_hash_of_id(core, record.name.id), false);

@@ -63,5 +63,7 @@ static inline uint64_t cn_arrival_lsn(const struct cn_chain *chain)
                ? chain->committed
                : chain->inherited;
 }
+/* A number that changes whenever one of the transaction's other chains is restarted (R160). */
+uint64_t cn_txn_restarts(const struct cn_core *core, const struct cn_txn_record *record);
 
 #endif

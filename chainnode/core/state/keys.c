@@ -47,3 +47,8 @@ struct cn_chain *cn_overlapping(const struct cn_core *core, uint32_t id, uint32_
     }
     return NULL;
 }
+
+uint32_t cn_txn_chain_of(const struct cn_core *core, uint64_t bucket, struct slice key)
+{
+    return pl_chain(bucket, key, cn_chains_founded(core), core->chain_count);
+}

@@ -19,5 +19,7 @@ bool cn_is_split_so(const struct cn_core *core, const struct cn_chain *chain, ui
  * it does not know yet that it was split: what it says of these keys is old. NULL: there is none
  * here. */
 struct cn_chain *cn_overlapping(const struct cn_core *core, uint32_t id, uint32_t splits);
+/* The key's chain in the installed map, which must exist. */
+uint32_t cn_txn_chain_of(const struct cn_core *core, uint64_t bucket, struct slice key);
 
 #endif

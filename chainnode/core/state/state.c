@@ -48,6 +48,17 @@ bool cn_is_tail(const struct cn_chain *chain)
     return chain->role == CN_ROLE_TAIL || chain->role == CN_ROLE_SINGLE;
 }
 
+uint64_t cn_restart_epoch(const struct cn_chain *chain)
+{
+    const struct cn_row *row = &chain->row;
+    return row->restarts_count == 0 ? 0 : row->restarts[row->restarts_count - 1].epoch;
+}
+
+bool cn_is_restarted_since(const struct cn_chain *chain, struct origin position)
+{
+    return cn_restart_epoch(chain) > position.epoch;
+}
+
 const char *cn_role_name(enum cn_role role)
 {
     switch (role) {

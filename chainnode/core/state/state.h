@@ -11,6 +11,10 @@ void cn_chain_changed(struct cn_chain *chain); /* its report */
 bool cn_is_serving(const struct cn_chain *chain);
 bool cn_is_head(const struct cn_chain *chain);
 bool cn_is_tail(const struct cn_chain *chain);
+/* The epoch of the chain's newest restart by an operator (R62); 0: there was none. */
+uint64_t cn_restart_epoch(const struct cn_chain *chain);
+/* Whether the chain was restarted after the epoch of this position. */
+bool cn_is_restarted_since(const struct cn_chain *chain, struct origin position);
 const char *cn_role_name(enum cn_role role);
 uint64_t cn_stable(const struct cn_chain *chain);
 /* Nothing is under way and the neighbours know it. */

@@ -9,6 +9,7 @@
 #include "chainnode/core/transaction/queue.h"
 #include "chainnode/core/transaction/recv_resolve.h"
 #include "chainnode/core/transaction/resolve.h"
+#include "chainnode/core/transaction/torn.h"
 
 enum {
     TICK_US = 20000, /* the resolution of all timers of transactions */
@@ -80,12 +81,15 @@ static void finish_parts(struct cn_core *core, struct cn_txn *txn)
         txn->outcome == CN_TXN_COMMITTED && !txn->is_awaited && !is_watched(core, txn);
     if ((may_linger && !is_cheap_now(core, txn->chain)) || !cn_txn_may_order(core, txn->chain))
         return;
-    if (txn->outcome != CN_TXN_COMMITTED)
+    if (txn->outcome != CN_TXN_COMMITTED) {
         cn_txn_delete(core, txn);
-    else if (!cn_txn_resolve(core, txn))
+    } else if (!cn_txn_resolve(core, txn)) {
         repeat_later(core, txn);
-    else if (!txn->record.is_commit)
+        return;
+    } else if (!txn->record.is_commit) {
         tell_home(core, txn, PLANTED(R79_DONE_AT_ONCE) ? 0 : txn->ended_lsn, WIRE_RESOLVE_DONE);
+    }
+    cn_torn_report(core, txn);
 }
 
 /* After a split, only the half with the home key is asked about the transaction. */
@@ -107,8 +111,10 @@ static void finish_commit(struct cn_core *core, struct cn_txn *txn)
     if (txn->origin.lsn > txn->chain->committed && !PLANTED(R78_TOLD_BEFORE_COMMIT))
         return;
     if (!is_needed(core, txn)) {
-        if (is_cheap_now(core, txn->chain) && cn_txn_may_order(core, txn->chain))
+        if (is_cheap_now(core, txn->chain) && cn_txn_may_order(core, txn->chain)) {
+            cn_torn_report(core, txn);
             cn_txn_delete(core, txn);
+        }
         return;
     }
     if (core->now_us < txn->due_us)

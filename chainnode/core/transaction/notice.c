@@ -19,11 +19,6 @@ struct notice {
     uint8_t home_key[];
 };
 
-uint32_t cn_txn_chain_of(const struct cn_core *core, uint64_t bucket, struct slice key)
-{
-    return pl_chain(bucket, key, cn_chains_founded(core), core->chain_count);
-}
-
 /* 0: not known. */
 static uint32_t head_of(const struct cn_core *core, uint32_t id)
 {

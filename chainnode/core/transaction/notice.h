@@ -7,8 +7,6 @@
 
 typedef void cn_resolve_receiver(struct cn_core *core, const struct wire_resolve *message);
 
-/* The key's chain in the installed map, which must exist. */
-uint32_t cn_txn_chain_of(const struct cn_core *core, uint64_t bucket, struct slice key);
 /* The head of `to_chain` gets the message once `from` has committed the position `lsn`. */
 void cn_notice_add(struct cn_core *core, const struct cn_chain *from, uint64_t lsn,
                    enum wire_resolve_kind kind, const struct cn_txn_name *name, uint32_t to_chain);

@@ -69,16 +69,19 @@ static struct cn_participant *participant_of(const struct cn_txn_record *record,
     return NULL;
 }
 
-static void add_participant(struct cn_txn *txn, uint64_t chain, uint32_t splits)
+static void add_participant(const struct cn_core *core, struct cn_txn *txn, uint64_t chain,
+                            uint32_t splits)
 {
     struct cn_txn_record *record = &txn->record;
     if (chain >= BOUND_CHAINS || participant_of(record, (uint32_t)chain) != NULL)
         return;
+    txn->restarts -= cn_txn_restarts(core, record); /* a further chain is no restart */
     record->participants =
         mem_realloc(record->participants,
                     (record->participants_count + (size_t)1) * sizeof *record->participants);
     record->participants[record->participants_count++] =
         (struct cn_participant){.chain = (uint32_t)chain, .splits = splits};
+    txn->restarts += cn_txn_restarts(core, record);
     txn->due_us = 0;
 }
 
@@ -93,7 +96,8 @@ static void note_done(const struct cn_core *core, struct cn_txn *txn,
     participant->is_done = true;
     for (uint32_t splits = participant->splits;
          splits < message->from_splits && !PLANTED(R83_CHILD_FORGOTTEN); splits++)
-        add_participant(txn, message->from_chain + ((uint64_t)cn_chains_founded(core) << splits),
+        add_participant(core, txn,
+                        message->from_chain + ((uint64_t)cn_chains_founded(core) << splits),
                         splits + 1);
 }
 

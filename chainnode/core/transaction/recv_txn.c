@@ -218,8 +218,7 @@ static bool has_token_committed(const struct request *request)
 static bool was_restarted(const struct cn_core *core, const struct wire_txn_key *key)
 {
     const struct cn_chain *chain = cn_chain_get(core, cn_txn_chain_of(core, key->bucket, key->key));
-    uint32_t count = chain == NULL ? 0 : chain->row.restarts_count;
-    return count > 0 && chain->row.restarts[count - 1].epoch > key->epoch &&
+    return chain != NULL && cn_is_restarted_since(chain, (struct origin){.epoch = key->epoch}) &&
            !PLANTED(R83_RESTART_IGNORED);
 }
 

@@ -308,7 +308,7 @@ void cn_lost_ranges_restart(struct cn_core *core, struct cn_chain *chain, bool k
     cn_losses_copy(chain->id, &chain->losses, &losses);
     if (is_explained) {
         struct cn_loss *loss = cn_losses_add(&losses);
-        loss->restart_epoch = chain->epoch;
+        loss->restart_epoch = cn_restart_epoch(chain);
         cn_gaps_add_all(&loss->ranges, lost->ranges.items, lost->ranges.count);
         for (uint32_t i = 0; i < lost->found.count; i++)
             if (!lost->found.items[i].is_table && cn_is_summed(lost->found.items[i].family))

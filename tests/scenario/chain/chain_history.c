@@ -2,6 +2,7 @@
 #include "base/features.h"
 #include "base/hash.h"
 #include "base/meta_records.h"
+#include "chainnode/core/read/feed_cursor.h"
 #include "chainnode/core/types/spaces.h"
 #include "tests/scenario/chain/lib/fixture.h"
 #include "wire/version_id.h"
@@ -61,7 +62,8 @@ static const char *told(uint64_t request)
                                    "-PCASLDMR"[item->kind], (int)item -> key.length,
                                    (const char *)item->key.data, (unsigned)item->size));
     }
-    text_format(text + used, sizeof text - used, "->%u", (unsigned)answer.cursors[0].next);
+    text_format(text + used, sizeof text - used, "->%u",
+                (unsigned)cn_cursor_number(answer.cursors[0].next));
     return text;
 }
 

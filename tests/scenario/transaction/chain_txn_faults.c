@@ -315,6 +315,8 @@ START_TEST(committed_puts_that_a_lost_replica_never_resolved_are_set_aside)
     world_crash(world, 1, 0);
     expect(commit(attempt), ERR_OK);
     restart_from(HOME, "2", world_view(world, 2, HOME).applied);
+    ck_assert_ptr_nonnull(strstr(text_cstr(&world->alarms), "TRANSACTION_TORN"));
+    text_clear(&world->alarms);
     assert_finished();
     world_restart(world, 1);
     world_advance(world, INTENT_US);

@@ -161,13 +161,6 @@ static void list(struct user *user, const char *name, enum listing_kind kind, ac
 
 static void read_next(struct user *user);
 
-/* A chain that was restarted from an incomplete replica may have a version without its object, or
- * the reverse. Later snapshots show just that. */
-static bool versions_match_objects(void)
-{
-    return !topic_world()->may_lack_chunks;
-}
-
 static void fetched(void *self, enum err err, struct slice bytes)
 {
     struct user *user = self;
@@ -188,9 +181,7 @@ static void object_read(void *self, const struct cl_effect *effect)
     struct user *user = self;
     const struct actor *actor = self;
     enum err err = effect->result.err;
-    if (user->kind == VERSIONS && origin_is_none(actor->submit.id) && !versions_match_objects()) {
-        user->item = NULL;
-    } else if (err != ERR_OK && err != ERR_NO_KEY) {
+    if (err != ERR_OK && err != ERR_NO_KEY) {
         note_failure(user, err);
     } else {
         view_expect_read(user->view, actor->submit.key, user->item, &effect->result);
@@ -234,8 +225,7 @@ static void note_first_listing(struct snapshot *snapshot, enum listing_kind kind
     if (kind == snapshot->bucket->kind) {
         add_view(snapshot->bucket, view);
     }
-    if (snapshot->views[OBJECTS] != NULL && snapshot->views[VERSIONS] != NULL &&
-        versions_match_objects()) {
+    if (snapshot->views[OBJECTS] != NULL && snapshot->views[VERSIONS] != NULL) {
         views_expect_newest(snapshot->views[OBJECTS], snapshot->views[VERSIONS]);
     }
     if (kind == OBJECTS && snapshot->txn != NULL) {

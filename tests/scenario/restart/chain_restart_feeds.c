@@ -1,0 +1,225 @@
+/* A watcher learns by itself that a chain restart has lost something that it saw (R158). */
+#include "base/features.h"
+#include "tests/scenario/restart/restarts.h"
+#include "wire/generation.h"
+
+static uint64_t ask(uint32_t chain, uint64_t next)
+{
+    struct wire_cursor cursor = {.chain = chain, .epoch = world->rows[chain].epoch, .next = next};
+    struct wire_message message = {.type = WIRE_CHANGES,
+                                   .u.changes = {.request = ++world->next_request,
+                                                 .map_version = world->version,
+                                                 .bucket = WORLD_BUCKET,
+                                                 .history = world->history,
+                                                 .chain_count = world->chains,
+                                                 .cursors = &cursor,
+                                                 .cursors_count = 1}};
+    world_client(world, world_tail(world, chain), 1, &message);
+    return message.u.changes.request;
+}
+
+/* Reads on as clients of every release do, and returns the keys. */
+static const char *read_on(uint64_t *cursor)
+{
+    static char keys[64];
+    struct wire_changed changed = expect_reply(ask(0, *cursor), WIRE_CHANGED)->u.changed;
+    ck_assert_uint_ge(changed.cursors[0].next, *cursor);
+    *cursor = changed.cursors[0].next;
+    for (uint32_t i = 0; i < changed.items_count; i++)
+        keys[i] = (char)changed.items[i].key.data[0];
+    keys[changed.items_count] = '\0';
+    return keys;
+}
+
+static uint64_t open_watch(void)
+{
+    uint64_t cursor = 0;
+    ck_assert_str_eq(read_on(&cursor), "");
+    return cursor;
+}
+
+static void assert_gone(uint32_t chain, uint64_t cursor)
+{
+    uint64_t request = ask(chain, cursor);
+    world_complete_works(world);
+    assert_refused(world, request, ERR_HISTORY_GONE);
+}
+
+static void put_each(const char *keys)
+{
+    for (; *keys != '\0'; keys++)
+        put((char[]){*keys, '\0'}, "x");
+}
+
+static void set_up(void)
+{
+    snapshots_set_up();
+    world->history = world->version + 1;
+    push_map();
+    put_each("ab");
+}
+
+START_TEST(a_cursor_that_saw_lost_changes_is_refused_after_their_numbers_are_used_again)
+{
+    uint64_t cursor = open_watch();
+    reconfigure("1");
+    put_each("cd");
+    ck_assert_str_eq(read_on(&cursor), "cd");
+    restart_from(0, 2);
+    for (unsigned i = 0; i < 4; i++) {
+        assert_gone(0, cursor);
+        put_each("e");
+    }
+    world_advance(world, 2000 * WORLD_HISTORY_MS);
+    assert_gone(0, cursor);
+    cursor = open_watch();
+    put_each("f");
+    ck_assert_str_eq(read_on(&cursor), "f");
+}
+END_TEST
+
+START_TEST(a_cursor_that_saw_nothing_lost_goes_on)
+{
+    uint64_t away = open_watch();
+    put_each("c");
+    uint64_t idle = open_watch();
+    reconfigure("1");
+    ck_assert_str_eq(read_on(&idle), "");
+    put_each("d");
+    restart_from(0, 2);
+    put_each("e");
+    ck_assert_str_eq(read_on(&away), "ce");
+    ck_assert_str_eq(read_on(&idle), "e");
+}
+END_TEST
+
+START_TEST(the_watcher_of_a_feed_that_is_trimmed_to_nothing_goes_on)
+{
+    uint64_t cursor = open_watch();
+    world_advance(world, 2000 * WORLD_HISTORY_MS);
+    reconfigure("1");
+    restart_from(0, 2);
+    ck_assert_str_eq(read_on(&cursor), "");
+    put_each("c");
+    ck_assert_str_eq(read_on(&cursor), "c");
+}
+END_TEST
+
+/* The numbers agree, but node 1 has another third change than the watcher saw. */
+START_TEST(a_change_that_only_the_stale_head_had_is_not_taken_for_the_one_that_was_seen)
+{
+    uint64_t cursor = open_watch();
+    world->is_link_cut[1][2] = true;
+    world_put_at(world, 1, 0, world->session + 1, 1, "c", "x", 0, (struct origin){0});
+    world_run(world);
+    reconfigure("2");
+    put_each("d");
+    ck_assert_str_eq(read_on(&cursor), "d");
+    restart_from(0, 1);
+    assert_shows("c", "x");
+    assert_gone(0, cursor);
+}
+END_TEST
+
+/* Node 2 goes back in time within the epoch, as a disk from a backup does. */
+START_TEST(a_replica_that_ends_early_in_the_cursors_epoch_is_noticed)
+{
+    uint64_t early = open_watch();
+    world_advance(world, SETTLE_US);
+    struct kv_memory *backup = kv_memory_clone(world->nodes[2].store);
+    put_each("c");
+    uint64_t late = open_watch();
+    world_crash(world, 2, SIZE_MAX);
+    kv_memory_free(world->nodes[2].store);
+    world->nodes[2].store = backup;
+    world_restart(world, 2);
+    reconfigure("1");
+    restart_from(0, 2);
+    put_each("de");
+    assert_gone(0, late);
+    ck_assert_str_eq(read_on(&early), "de");
+}
+END_TEST
+
+START_TEST(a_restart_from_an_empty_node_refuses_every_cursor)
+{
+    uint64_t cursor = open_watch();
+    restart_from(0, 4);
+    put_each("cde");
+    assert_gone(0, cursor);
+    cursor = open_watch();
+    put_each("f");
+    ck_assert_str_eq(read_on(&cursor), "f");
+}
+END_TEST
+
+START_TEST(the_child_of_a_restarted_chain_refuses_the_cursor_too)
+{
+    reconfigure("1");
+    put_each("c");
+    uint64_t cursor = open_watch();
+    restart_from(0, 2);
+    put_each("de");
+    uint64_t later = open_watch();
+    ck_assert(world_split_now(world));
+    assert_gone(1, cursor);
+    (void)expect_reply(ask(1, later), WIRE_CHANGED);
+}
+END_TEST
+
+START_TEST(below_level_10_a_cursor_is_the_bare_number)
+{
+    world->features = FEATURES_CURSOR_EPOCHS - 1;
+    world_crash(world, 2, SIZE_MAX);
+    world_restart(world, 2);
+    world_row_push(world, 0, "2", 0);
+    world_advance(world, SETTLE_US);
+    ck_assert_uint_eq(open_watch(), 3);
+}
+END_TEST
+
+START_TEST(a_cursor_without_a_stamp_lasts_until_a_restart)
+{
+    uint64_t cursor = 2;
+    ck_assert_str_eq(read_on(&cursor), "b");
+    reconfigure("1");
+    restart_from(0, 2);
+    assert_gone(0, 2);
+    ck_assert_str_eq(read_on(&cursor), "");
+}
+END_TEST
+
+START_TEST(cursors_outlast_a_restore_of_the_masters_and_notice_a_later_restart)
+{
+    uint64_t cursor = open_watch();
+    world->rows[0].epoch += WIRE_GENERATION_STEP + 70000;
+    reconfigure("12");
+    put_each("c");
+    ck_assert_str_eq(read_on(&cursor), "c");
+    uint64_t valid = cursor;
+    reconfigure("1");
+    put_each("d");
+    ck_assert_str_eq(read_on(&cursor), "d");
+    restart_from(0, 2);
+    put_each("ef");
+    assert_gone(0, cursor);
+    ck_assert_str_eq(read_on(&valid), "ef");
+}
+END_TEST
+
+int main(void)
+{
+    const TTest *tests[] = {
+        a_cursor_that_saw_lost_changes_is_refused_after_their_numbers_are_used_again,
+        a_cursor_that_saw_nothing_lost_goes_on,
+        the_watcher_of_a_feed_that_is_trimmed_to_nothing_goes_on,
+        a_change_that_only_the_stale_head_had_is_not_taken_for_the_one_that_was_seen,
+        a_replica_that_ends_early_in_the_cursors_epoch_is_noticed,
+        a_restart_from_an_empty_node_refuses_every_cursor,
+        the_child_of_a_restarted_chain_refuses_the_cursor_too,
+        below_level_10_a_cursor_is_the_bare_number,
+        a_cursor_without_a_stamp_lasts_until_a_restart,
+        cursors_outlast_a_restore_of_the_masters_and_notice_a_later_restart,
+    };
+    return fixture_run("chain_restart_feeds", tests, ARRAY_COUNT(tests), set_up);
+}
