@@ -6,6 +6,7 @@
 mkdir "$work/in"
 nodes_per_host=100
 with_tls=
+reserve=
 
 must() { timeout 120 "$catena" "$@" >"$work/stdout" 2>"$work/stderr" || die "status $?: catena $*: $(cat "$work/stderr")"; }
 said() { grep -qE -- "$1" "$work/stdout" "$work/stderr" || complain "no /$1/ in: $(cat "$work/stdout" "$work/stderr")"; }
@@ -26,7 +27,7 @@ nodes_up() {
     local id
     for id in "$@"; do
         start_node "$id" --purge-grace 1s --weight 100 --host "host$(((id - 1) / nodes_per_host + 1))" \
-            ${with_tls:+--certificate "$work/node-$id.pem"}
+            ${with_tls:+--certificate "$work/node-$id.pem"} ${reserve:+--reserve "$reserve"}
     done
 }
 nodes_down() {
@@ -59,6 +60,12 @@ small_disk() { # NODE SIZE
     mkdir "$work/node-$1"
     mount -t tmpfs -o "size=$2" catena-test "$work/node-$1" 2>/dev/null || skip "mounting a tmpfs needs root (CAP_SYS_ADMIN)"
     mounts+=("$work/node-$1")
+}
+
+# leave_free NODE BYTES: other files take the rest of its disk. An attempt fails if the node writes meanwhile.
+leave_free() { until_true 30 "the disk of node $1 is filled" fill "$@"; }
+fill() {
+    fallocate -l $(($(df -B1 --output=avail "$work/node-$1" | tail -n 1) - $2)) "$work/node-$1/other"
 }
 
 # start_gateway PROGRAMS OPTION...: sets $url.

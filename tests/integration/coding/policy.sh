@@ -70,12 +70,6 @@ case_reshape() {
     read_back "from replicas"
 }
 
-# leave_free NODE BYTES: other files take the rest of its disk. An attempt fails if the node writes meanwhile.
-leave_free() { until_true 30 "the disk of node $1 is filled" fill "$@"; }
-fill() {
-    fallocate -l $(($(df -B1 --output=avail "$work/node-$1" | tail -n 1) - $2)) "$work/node-$1/other"
-}
-
 case_full_holder() {
     small_disk 6 256m
     new_cluster 5 2
