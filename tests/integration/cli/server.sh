@@ -489,6 +489,12 @@ case_rebuilt() {
     stop server
     say "that disk returns"
     serve a b c && await replicated && check_files && stop server
+
+    say "a backup of masters with a lower index does not destroy the stored one"
+    serve d && stop server
+    cp b/master.backup d/
+    serve d && stop server
+    must cmp b/master.backup d/backups/before-restore-*.backup
 }
 
 has_alarm() { catena status --json --timeout 5 | jq -r .alarms | grep -E "$1"; }

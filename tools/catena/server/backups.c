@@ -79,16 +79,6 @@ static bool succeeded(const char *directory, enum err err)
     return err == ERR_OK;
 }
 
-static bool store(const char *directory, struct slice file, const struct backup *backup)
-{
-    char path[PATH_MAX];
-    text_format(path, sizeof path, "%s/master.backup", directory);
-    enum err err = stored_index(path) == backup->index ? ERR_OK : file_write(path, file);
-    if (err == ERR_OK)
-        err = store_daily(directory, file, backup->made_ms);
-    return succeeded(directory, err);
-}
-
 static enum err keep_latest(const char *directory, uint64_t restored_index)
 {
     char path[PATH_MAX];
@@ -107,6 +97,20 @@ static enum err keep_latest(const char *directory, uint64_t restored_index)
         err = file_write(path, buf_slice(file));
     buf_unref(file);
     return err;
+}
+
+static bool store(const char *directory, struct slice file, const struct backup *backup)
+{
+    char path[PATH_MAX];
+    text_format(path, sizeof path, "%s/master.backup", directory);
+    uint64_t index = stored_index(path);
+    /* Masters that were rolled back must not replace the backup that could restore them. */
+    enum err err = index > backup->index ? keep_latest(directory, backup->index) : ERR_OK;
+    if (err == ERR_OK && index != backup->index)
+        err = file_write(path, file);
+    if (err == ERR_OK)
+        err = store_daily(directory, file, backup->made_ms);
+    return succeeded(directory, err);
 }
 
 static void keep_all_latest(const struct volumes *volumes, uint64_t restored_index)
