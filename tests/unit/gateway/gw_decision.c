@@ -163,7 +163,31 @@ START_TEST(a_malformed_escape_does_not_cut_a_resource_short)
 }
 END_TEST
 
-SUITE_MAIN("gw_decision", a_deny_can_name_roles, a_malformed_escape_does_not_cut_a_resource_short,
+START_TEST(a_bucket_that_awaits_review_lets_only_owners_set_what_was_lost)
+{
+    static const char *const allowed[] = {"PutBucketPolicy", "PutEncryptionConfiguration",
+                                          "PutBucketPublicAccessBlock",
+                                          "PutLifecycleConfiguration"};
+    static const char *const denied[] = {"ListBucket", "DeleteBucket", "DeleteSnapshot",
+                                         "PutBucketVersioning", "PutBucketObjectLockConfiguration"};
+    const struct gw_rules owner = {
+        .granted = GW_RIGHT_OWNER, .is_closed = true, .awaits_review = true};
+    const struct gw_rules writer = {
+        .granted = GW_RIGHT_WRITE, .is_closed = true, .awaits_review = true};
+    for (const struct gw_action *action = gw_actions; action->name != NULL; action++) {
+        ck_assert_int_eq(verdict_of(&writer, action->name, false), GW_VERDICT_DENY);
+        if ((action->traits & GW_ACTION_OBJECT) != 0)
+            ck_assert_int_eq(verdict_of(&owner, action->name, false), GW_VERDICT_DENY);
+    }
+    for (size_t i = 0; i < sizeof allowed / sizeof allowed[0]; i++)
+        ck_assert_int_eq(verdict_of(&owner, allowed[i], false), GW_VERDICT_ALLOW);
+    for (size_t i = 0; i < sizeof denied / sizeof denied[0]; i++)
+        ck_assert_int_eq(verdict_of(&owner, denied[i], false), GW_VERDICT_DENY);
+}
+END_TEST
+
+SUITE_MAIN("gw_decision", a_bucket_that_awaits_review_lets_only_owners_set_what_was_lost,
+           a_deny_can_name_roles, a_malformed_escape_does_not_cut_a_resource_short,
            every_combination_of_policies_and_grant, a_session_needs_the_action_for_what_it_names,
            an_owner_is_exempt_only_from_the_policy_of_the_bucket, services_do_not_match_each_other,
            a_deny_that_would_be_ignored_is_refused)
