@@ -155,6 +155,16 @@ static bool has_copy(const struct op *op, uint32_t part)
     return false;
 }
 
+/* Those who wait for a bucket's id or a session learn why the masters give none. */
+static void tell_waiters(struct cl_core *core, const char *reason)
+{
+    LIST_FOREACH (node, &core->ops) {
+        struct op *op = CONTAINER_OF(node, struct op, node);
+        if (op->state == OP_WAIT_BUCKET || op->state == OP_WAIT_SESSION)
+            op_note_reason(op, ERR_NO_LEADER, "%s", reason);
+    }
+}
+
 static void note_refusal(struct cl_core *core, const struct request *request, enum err err,
                          struct slice text)
 {
@@ -170,6 +180,10 @@ static void note_refusal(struct cl_core *core, const struct request *request, en
     }
     op_note_reason(request->op, err, "%s", text_cstr(&line));
     request->op->has_words = has_words;
+    if (err == ERR_NOT_READY && has_words &&
+        (request->op->internal == OP_INTERNAL_BUCKET ||
+         request->op->internal == OP_INTERNAL_SESSION))
+        tell_waiters(core, text_cstr(&line));
     text_release(&line);
 }
 
