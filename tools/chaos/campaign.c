@@ -198,10 +198,10 @@ int run_campaign(const struct run_options *options, const char *events, uint32_t
     text_init(&text);
     text_init(&campaign.lines);
     campaign.options = options;
-    coverage_init(&campaign.reached, COVERAGE_ALL_FEATURES, COVERAGE_ALL_EVENTS);
+    coverage_init(&campaign.reached, COVERAGE_ALL_FEATURES, CHAOS_EVENTS);
     if (parse_events(events, &wanted, &text) &&
         !events_plan_init(&campaign.plan, wanted, options->older[0] != '\0', options->seed))
-        text_append(&text, "the event upgrade needs --older");
+        text_append(&text, "the event upgrade needs --older, and rollback needs catena-sim");
     if (text.length > 0 || !run_check_options(options, &text) ||
         !place_open(&campaign.place, options->dir, &text)) {
         (void)fprintf(stderr, "catena-chaos: %s\n", text_cstr(&text));

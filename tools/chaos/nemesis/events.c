@@ -56,8 +56,6 @@ static const struct {
 
 /* Only the simulator has a workload of imports. */
 #define CHAOS_FEATURES (COVERAGE_ALL_FEATURES & ~COVERAGE_BIT(COVERAGE_IMPORTS))
-/* Only the simulator rolls the masters back. */
-#define CHAOS_EVENTS (COVERAGE_ALL_EVENTS & ~COVERAGE_BIT(COVERAGE_ROLLBACK))
 
 /* Re-creating a bucket affects that bucket alone. What counts is therefore not the workloads, but
  * the features that nemesis/bucket_recreated.c uses in its bucket. */

@@ -6,6 +6,9 @@
 #include "tools/chaos/history/coverage.h"
 #include "tools/chaos/nemesis/nemesis.h"
 
+/* Only the simulator rolls the masters back. */
+#define CHAOS_EVENTS (COVERAGE_ALL_EVENTS & ~COVERAGE_BIT(COVERAGE_ROLLBACK))
+
 /* False if the nemesis is none of the table's events. */
 bool event_of(const struct nemesis *nemesis, enum coverage_event *ret_event);
 
