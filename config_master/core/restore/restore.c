@@ -549,6 +549,8 @@ static void settle_nodes(struct cm_restore *restore, uint64_t index)
             node->pid = witness->pid;
             text_format(node->address, sizeof node->address, "%s", witness->address);
         }
+        if (!node->is_draining) /* R148: its disk may have come back since the backup */
+            cm_state_unretire(state, &node->disk);
         node->maintenance_s = 0; /* it may be long over, and would delay re-replication */
         if (node->dead_below > node->incarnation)
             node->dead_below = node->incarnation;

@@ -234,6 +234,27 @@ static const struct cm_state *restore_all(void)
     return found();
 }
 
+START_TEST(a_disk_that_came_back_after_the_backup_no_longer_counts_as_removed)
+{
+    raise_level();
+    back_up();
+    keep_map();
+    const struct uuid gone = world_uuid(77);
+    struct cm_state *old = NULL;
+    ck_assert_int_eq(cm_state_restore(buf_slice(saved), &world.options.cluster, UINT64_MAX, &old),
+                     ERR_OK);
+    cm_state_retire(old, &gone);
+    cm_state_retire(old, &world_node(&world, 1)->disk);
+    buf_unref(saved);
+    saved = cm_state_snapshot(old);
+    cm_state_free(old);
+    begin_restore();
+    const struct cm_state *state = restore_all();
+    ck_assert(!cm_state_is_retired(state, &world_node(&world, 1)->disk));
+    ck_assert(cm_state_is_retired(state, &gone));
+}
+END_TEST
+
 enum { NUMBERS = 7 };
 
 static void list_numbers(const struct cm_state *state, uint64_t ret_numbers[NUMBERS])
@@ -728,6 +749,7 @@ int main(void)
     tcase_add_test(tcase, of_two_that_are_restored_at_once_one_gives_up);
     tcase_add_test(tcase, a_map_counts_only_from_a_node_that_remembers_the_claim);
     tcase_add_test(tcase, a_backup_alone_founds_nothing);
+    tcase_add_test(tcase, a_disk_that_came_back_after_the_backup_no_longer_counts_as_removed);
     tcase_add_loop_test(tcase, chains_that_were_split_since_are_there, 0, 2);
     tcase_add_loop_test(tcase, object_lock_is_that_of_the_nodes_and_time_that_of_the_backup, 0, 2);
     tcase_add_loop_test(tcase, settings_that_were_raised_since_the_backup_stay_raised, 0, 2);
