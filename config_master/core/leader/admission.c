@@ -97,6 +97,7 @@ static enum admission hold_or_refuse(struct cm_core *core, struct cm_live *live,
 static enum admission decide_donor(enum cm_donor donor, const char **ret_why)
 {
     static const char *const reasons[] = {
+        [CM_DONOR_UNREPORTED] = "it was drained and removed; waiting for the list of its replicas",
         [CM_DONOR_UNDECIDED] =
             "it was drained and removed; waiting to see whether a repair needs it",
         [CM_DONOR_NOT_NEEDED] =
@@ -116,7 +117,7 @@ static enum admission decide_donor(enum cm_donor donor, const char **ret_why)
     *ret_why = reasons[donor];
     if (donor == CM_DONOR_NEEDED)
         return ADMISSION_REGISTER;
-    if (donor == CM_DONOR_UNDECIDED)
+    if (donor == CM_DONOR_UNREPORTED || donor == CM_DONOR_UNDECIDED)
         return ADMISSION_HOLD;
     return donor == CM_DONOR_NOT_NEEDED ? ADMISSION_STAND_BY : ADMISSION_REFUSE;
 }
@@ -270,6 +271,7 @@ bool cm_admit(struct cm_core *core, const struct cm_conn *conn, const struct wir
         struct wire_message *message = cm_emit_beat_reply(core, conn, beat, ERR_NOT_READY);
         if (donor == CM_DONOR_NONE)
             why = "waiting for the heartbeat timeout of the previous process with this id";
+        message->u.beat_reply.want_full_report = donor == CM_DONOR_UNREPORTED;
         message->u.beat_reply.text = cm_message_format(message, "node %u: %s", beat->node, why);
         break;
     }

@@ -10,6 +10,7 @@
 enum cm_donor {
     CM_DONOR_NONE, /* it is not such a disk */
     CM_DONOR_NEEDED,
+    CM_DONOR_UNREPORTED, /* it has not said yet what it has */
     CM_DONOR_UNDECIDED,
     CM_DONOR_NOT_NEEDED,
     CM_DONOR_JUST_REMOVED, /* the process has been running since before the removal */

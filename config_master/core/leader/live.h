@@ -137,7 +137,8 @@ struct cm_live {
     uint64_t obeyed_map;      /* the map under which it said so */
     struct cm_inventory inventory;
     uint64_t stands_by_us; /* when a removed disk last asked under this id (R148); 0: never */
-    bool is_invited;       /* an operator wants that disk back */
+    uint64_t inspected;    /* the incarnation on that disk whose full report was last seen */
+    bool is_invited;       /* an operator wants that disk back, or it has lost objects */
     struct cm_refusal refusal;
     struct cm_node_jobs jobs;
     uint64_t wall_ms;     /* the node's time of day in its latest heartbeat; 0 if it sends none */

@@ -30,6 +30,23 @@ static void survey(struct cm_core *core)
     book->surveyed_us = core->now_us;
 }
 
+/* R62. No chain misses such objects, so only the disk itself shows that it is needed. A replica
+ * that has been set aside is no longer complete. */
+static bool has_lost_objects(const struct cm_state *state, const struct wire_heartbeat *beat)
+{
+    for (uint32_t i = 0; i < beat->chains_count; i++) {
+        const struct wire_chain_report *report = &beat->chains[i];
+        if (report->chain >= state->chain_count || (report->flags & WIRE_REPORT_HOLDS) == 0)
+            continue;
+        const struct plan_row *row = &state->chains[report->chain].active;
+        for (uint32_t k = 0; k < row->restarts_count; k++)
+            if (row->restarts[k].epoch > report->applied.epoch &&
+                origin_compare(report->applied, row->restarts[k].position) > 0)
+                return true;
+    }
+    return beat->set_aside.waiting > 0 || beat->set_aside.undecided > 0;
+}
+
 enum cm_donor cm_donor_verdict(struct cm_core *core, const struct wire_heartbeat *beat)
 {
     const struct cm_node *known = cm_state_node(core->state, beat->node);
@@ -47,11 +64,16 @@ enum cm_donor cm_donor_verdict(struct cm_core *core, const struct wire_heartbeat
     if (live == NULL || beat->beat == 0)
         return CM_DONOR_UNDECIDED;
     live->stands_by_us = core->now_us;
+    live->is_invited = live->is_invited || has_lost_objects(core->state, beat);
+    if (beat->full_report)
+        live->inspected = beat->incarnation;
     survey(core);
     const struct cm_retired_book *book = &core->retired;
     if (live->is_invited ||
         (book->needed_since_us != 0 && core->now_us >= book->needed_since_us + NEEDED_US))
         return PLANTED(R148_DONOR_REFUSED) ? CM_DONOR_NOT_NEEDED : CM_DONOR_NEEDED;
+    if (live->inspected != beat->incarnation)
+        return CM_DONOR_UNREPORTED;
     return book->may_need_donors ? CM_DONOR_UNDECIDED : CM_DONOR_NOT_NEEDED;
 }
 

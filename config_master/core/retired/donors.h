@@ -1,7 +1,8 @@
 /* Disks that return after their node was drained and removed (R148).
  *
  * A service manager starts a removed node again at once, and so may a reboot. So such a disk is
- * admitted only when some chain or coding group needs a repair, or on an operator's wish. */
+ * admitted only when some chain or coding group needs a repair, when it has objects that a chain
+ * restart lost, or on an operator's wish. */
 #ifndef CATENA_CONFIG_MASTER_CORE_RETIRED_DONORS_H
 #define CATENA_CONFIG_MASTER_CORE_RETIRED_DONORS_H
 

@@ -192,6 +192,8 @@ struct cm_blocker cm_retired_blocker(const struct cm_core *core, const struct cm
     const bool *is_listed = (live == NULL ? &unknown : &live->inventory)->is_listed;
     const struct cm_retired_disk *disk = node == NULL ? NULL : cm_retired_disk(state, node);
     struct cm_blocker blocker = {0};
+    if (live != NULL && (live->set_aside.waiting > 0 || live->set_aside.undecided > 0))
+        count(&blocker, WIRE_RETIRED_SET_ASIDE, 0, CM_NEED_SUCCESSORS);
     for (uint32_t i = 0; disk != NULL && i < disk->count; i++) {
         const struct wire_retired *name = &disk->copies[i].name;
         if (!is_listed[name->kind] || cm_retired_epoch(state, node, name) == 0)
@@ -212,6 +214,10 @@ struct cm_blocker cm_retired_blocker(const struct cm_core *core, const struct cm
 
 void cm_blocker_print(const struct cm_blocker *blocker, struct text *text)
 {
+    if (blocker->kind == WIRE_RETIRED_SET_ASIDE) {
+        text_append(text, "it has objects that a chain restart lost (`catena admin set-aside`)");
+        return;
+    }
     bool is_group = blocker->kind == WIRE_RETIRED_SLOT;
     const char *what = is_group ? "holder" : "replica";
     text_append(text, "%s %llu ", is_group ? "coding group" : "chain",

@@ -14,7 +14,7 @@
 enum cm_need {
     CM_NEED_NONE,
     CM_NEED_GRACE,      /* all is well, but not for long enough */
-    CM_NEED_SUCCESSORS, /* one of them is down or incomplete */
+    CM_NEED_SUCCESSORS, /* one of them is down or incomplete; a set-aside copy has none */
     CM_NEED_REPORTS,    /* one of them has not confirmed its data to this leader */
     CM_NEED_REPAIR,     /* data is corrupt, missing, or on no running node */
 };

@@ -85,8 +85,9 @@ static struct wire_drain drain_of(const struct cm_core *core, const struct cm_no
     if (drain.chains > 0 || drain.slots > 0)
         return drain;
     const struct cm_blocker blocker = cm_retired_blocker(core, node);
-    return (struct wire_drain){node->id, blocker.counts[WIRE_RETIRED_REPLICA],
-                               blocker.counts[WIRE_RETIRED_SLOT]};
+    drain.chains = blocker.counts[WIRE_RETIRED_REPLICA] + blocker.counts[WIRE_RETIRED_SET_ASIDE];
+    drain.slots = blocker.counts[WIRE_RETIRED_SLOT];
+    return drain;
 }
 
 static void fill_drains(const struct cm_core *core, struct wire_message *message)

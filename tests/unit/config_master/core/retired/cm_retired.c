@@ -343,6 +343,30 @@ START_TEST(a_drain_ends_only_when_the_running_node_has_handed_back_its_slots)
 }
 END_TEST
 
+static void has_set_aside(const struct world_node *node, struct wire_heartbeat *beat)
+{
+    beat->set_aside.undecided = node->id == DRAINED;
+}
+
+START_TEST(a_set_aside_copy_keeps_a_drain_open_also_when_the_node_is_stopped)
+{
+    start(4);
+    world.on_beat = has_set_aside;
+    (void)drain();
+    ck_assert_uint_gt(status()->drains->chains, 0);
+    ck_assert_int_eq(remove_node(), ERR_INVALID);
+    lose(DRAINED);
+    ck_assert_int_eq(remove_node(), ERR_BUSY);
+    expect(reply_text(), "it has objects that a chain restart lost");
+    world.on_beat = NULL;
+    world_restart(&world, DRAINED);
+    run_s(2);
+    ck_assert_uint_eq(status()->drains->chains, 0);
+    ck_assert_int_eq(remove_node(), ERR_OK);
+    world_release(&world);
+}
+END_TEST
+
 /* ---- donors ---- */
 
 /* The node is drained, removed and started again. Returns a chain of which it has a replica. */
@@ -395,6 +419,64 @@ START_TEST(a_removed_disk_is_not_turned_away_while_reports_are_missing)
 }
 END_TEST
 
+START_TEST(a_removed_disk_with_a_set_aside_copy_is_admitted)
+{
+    (void)start_removed();
+    world.on_beat = has_set_aside;
+    run_s(1);
+    ck_assert(known() != NULL && cm_node_is_donor(state(), known()));
+    world_release(&world);
+}
+END_TEST
+
+/* Like a real node, it names its replicas only in a full report. */
+static void hides_replicas(const struct world_node *node, struct wire_heartbeat *beat)
+{
+    if (node->id == DRAINED && !beat->full_report)
+        beat->chains_count = 0;
+}
+
+/* Its first heartbeat, which is a full report, is lost. */
+static void start_with_replica_at(uint32_t chain, uint64_t position)
+{
+    struct world_node *node = world_node(&world, DRAINED);
+    node->applied[chain] = node->committed[chain] = position;
+    node->is_complete[chain] = true;
+    node->is_cut = true;
+    world_restart(&world, DRAINED);
+    node->is_cut = node->is_full = false;
+    run_s(2);
+}
+
+START_TEST(a_removed_disk_is_admitted_if_its_replica_is_ahead_of_a_restart)
+{
+    uint32_t chain = start_removed();
+    world_kill(&world, DRAINED);
+    struct cm_state *copy = NULL;
+    struct buf *bytes = cm_state_snapshot(state());
+    ck_assert_int_eq(cm_state_restore(buf_slice(bytes), &state()->cluster, world.index, &copy),
+                     ERR_OK);
+    buf_unref(bytes);
+    struct plan_row *row = &copy->chains[chain].active;
+    row->restarts[row->restarts_count++] = (struct wire_restart){row->epoch, {1, 200}};
+    bytes = cm_state_snapshot(copy);
+    world_lose_leader(&world);
+    world_step(&world,
+               &(struct cm_event){.kind = CM_EVENT_RESTORE, .index = world.index, .data = bytes});
+    world_become_leader(&world);
+    world.on_beat = hides_replicas;
+    run_s(2);
+    start_with_replica_at(chain, 200);
+    expect(world_node(&world, DRAINED)->last_text, "no repair needs its data now");
+    world_kill(&world, DRAINED);
+    start_with_replica_at(chain, 201);
+    ck_assert(known() != NULL && cm_node_is_donor(state(), known()));
+    buf_unref(bytes);
+    cm_state_free(copy);
+    world_release(&world);
+}
+END_TEST
+
 START_TEST(an_operator_can_take_a_removed_disk_back)
 {
     (void)start_removed();
@@ -438,5 +520,8 @@ SUITE_MAIN("cm_retired", a_replica_is_listed_while_it_has_no_role_and_is_on_the_
            a_drain_ends_only_when_the_running_node_has_handed_back_its_slots,
            a_removed_disk_returns_as_a_donor_when_a_repair_needs_it,
            a_removed_disk_is_not_turned_away_while_reports_are_missing,
+           a_set_aside_copy_keeps_a_drain_open_also_when_the_node_is_stopped,
+           a_removed_disk_with_a_set_aside_copy_is_admitted,
+           a_removed_disk_is_admitted_if_its_replica_is_ahead_of_a_restart,
            an_operator_can_take_a_removed_disk_back,
            a_removed_disk_does_not_take_its_id_from_another_one)
