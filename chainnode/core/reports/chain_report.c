@@ -44,8 +44,10 @@ static uint32_t report_flags(const struct cn_core *core, const struct cn_chain *
         flags |= WIRE_REPORT_SYNCING;
     if (chain->source.is_damaged || (chain->proof.is_rotten && chain->row.joiner.node != 0))
         flags |= WIRE_REPORT_DAMAGED;
-    if (chain->proof.is_rotten || may_lack_values(core, chain))
+    if (chain->proof.is_rotten)
         flags |= WIRE_REPORT_ROTTEN;
+    else if (may_lack_values(core, chain))
+        flags |= WIRE_REPORT_ROTTEN | WIRE_REPORT_UNCHECKED;
     else if (chain->proof.is_proven && cn_is_serving(chain) &&
              (chain->proof.has_read_values || cn_repair_is_on(core)))
         flags |= WIRE_REPORT_PROVEN;

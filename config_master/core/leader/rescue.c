@@ -27,8 +27,10 @@ static void note_report(struct cm_core *core, const struct wire_heartbeat *beat,
                         const struct wire_chain_report *report)
 {
     uint64_t key = key_of(beat->node, report->chain);
-    bool is_intact =
-        (report->flags & (WIRE_REPORT_HOLDS | WIRE_REPORT_ROTTEN)) == WIRE_REPORT_HOLDS;
+    /* R62: a missing value fails the read that needs it, and does not change the position. */
+    bool is_corrupt =
+        (report->flags & (WIRE_REPORT_ROTTEN | WIRE_REPORT_UNCHECKED)) == WIRE_REPORT_ROTTEN;
+    bool is_intact = (report->flags & WIRE_REPORT_HOLDS) != 0 && !is_corrupt;
     bool is_blocked = (report->flags & WIRE_REPORT_BLOCKED) != 0;
     bool is_on_disk = (report->flags & (WIRE_REPORT_HOLDS | WIRE_REPORT_SYNCING)) != 0;
     uint64_t spare_epoch = (report->flags & WIRE_REPORT_SPARE) != 0 ? report->epoch : 0;

@@ -14,6 +14,10 @@ healthy
 "$catena" mb photos >/dev/null || die "mb"
 head -c 1000000 /dev/urandom >"$work/photo"
 "$catena" put "$work/photo" photos/photo >/dev/null || die "put"
+until_true 60 "the feature level is on" status_is '.features >= 10'
+"$catena" mb notes >/dev/null || die "mb"
+echo first | "$catena" put -q - notes/note || die "put"
+for bucket in photos notes; do "$catena" snapshot create -q "$bucket" old || die "snapshot create"; done
 
 is_writable() { echo again | "$catena" put photos/new - --timeout 4; }
 only_the_damaged_one_returns() {
@@ -37,4 +41,17 @@ only_the_damaged_one_returns
 "$catena" status | grep 'chain-restart-from 0' >/dev/null || complain "status does not say what to do"
 "$catena" admin chain-restart-from 0 1 --yes >/dev/null || complain "chain-restart-from"
 until_true 30 "the chain is written to" is_writable
+
+say "the restart costs only the snapshots whose values are missing, and only until another replica returns (R62)"
+damaged_are() {
+    "$catena" snapshot ls --json | jq -e --arg names "$1" '[.snapshots[] | select(.is_damaged) | .bucket] | join(" ") == $names'
+}
+[ "$("$catena" ls -r notes@old | grep -c note)" = 1 ] || complain "the intact snapshot is not listed"
+[ "$("$catena" cat notes@old/note)" = first ] || complain "the intact snapshot is not read"
+until_true 60 "the snapshot of the lost photo is marked" damaged_are photos
+status_is '.degraded.copies_damaged > 0 or (.alarms | test("lost|corrupt"))' >/dev/null || complain "status hides the loss"
+for id in 2 3; do start_node "$id"; done
+until_true 60 "no snapshot is damaged" damaged_are ""
+healthy
+"$catena" cat photos@old/photo | cmp - "$work/photo" || complain "the photo has not come back"
 all_alive

@@ -136,6 +136,19 @@ START_TEST(a_corrupt_copy_vouches_for_no_position)
 }
 END_TEST
 
+START_TEST(a_copy_on_a_node_that_has_lost_values_keeps_its_position)
+{
+    lose_the_chain();
+    world_node(&world, 3)->is_rotten[0] = true;
+    world_node(&world, 3)->losses[0] = WIRE_REPORT_UNCHECKED;
+    world_run(&world, 300000);
+    world_node(&world, 3)->is_rotten[0] = false;
+    restart_from_3();
+    ck_assert_uint_eq(world_row(&world, 0)->restarts[0].position.lsn, 203);
+    world_release(&world);
+}
+END_TEST
+
 START_TEST(a_chain_with_living_replicas_is_restarted_only_if_all_of_them_lack_records)
 {
     lose_the_chain();
@@ -273,5 +286,6 @@ SUITE_MAIN("cm_rescue",
            a_lost_history_is_discarded_by_a_record_that_names_its_restart,
            a_restart_waits_until_the_node_has_reported_its_position,
            a_corrupt_copy_vouches_for_no_position,
+           a_copy_on_a_node_that_has_lost_values_keeps_its_position,
            a_chain_with_living_replicas_is_restarted_only_if_all_of_them_lack_records,
            the_oldest_restarts_are_merged_so_that_more_is_set_aside)

@@ -540,7 +540,7 @@ void world_beat(struct world *world, struct world_node *node)
         }
         if (node->is_damaged[i])
             flags |= WIRE_REPORT_DAMAGED;
-        flags |= node->in_chain[i] ? node->losses[i] : node->losses[i] & WIRE_REPORT_SPARE;
+        flags |= node->in_chain[i] ? node->losses[i] : node->losses[i] & WORLD_STALE_FLAGS;
         if (node->is_rotten[i])
             flags |= WIRE_REPORT_ROTTEN;
         else if (node->in_chain[i] && (node->proves || node->proven[i] == node->epochs[i]))

@@ -1,7 +1,6 @@
 /* A restart from a stale copy loses acknowledged writes on purpose. The clients are held while that
  * copy falls behind, so that only the objects of this file are lost, and the history stays whole.
  */
-#include <stdio.h>
 #include <string.h>
 
 #include "tools/chaos/nemesis/nemesis.h"
@@ -92,28 +91,6 @@ static bool is_restarted(struct rig *rig, void *context)
     return is_replica(rig, node) || command_succeeds(rig, words);
 }
 
-/* Whether the node found values missing at its last start. All its stale replicas then count as
- * corrupt (R39), and a restart from one gives up the clients' snapshots (R90). */
-static bool has_lost_values(const struct host *node)
-{
-    char path[HOST_PATH_BYTES + sizeof ".log"];
-    char line[1024];
-    bool is_reported = false;
-    bool has_lost = false;
-    FILE *log = fopen(text_format(path, sizeof path, "%s.log", node->dir), "re");
-    if (log == NULL)
-        return false;
-    while (fgets(line, sizeof line, log) != NULL) {
-        is_reported = is_reported || strstr(line, " event=values_lost ") != NULL;
-        if (strstr(line, " event=started ") != NULL) {
-            has_lost = is_reported;
-            is_reported = false;
-        }
-    }
-    (void)fclose(log);
-    return has_lost;
-}
-
 /* One replica leaves, the others take more writes and leave too. Returns the first; NULL if there
  * were no such writes. Nobody starts any of them again while `is_taken_away` is set. */
 static struct host *make_stale_copy(struct rig *rig)
@@ -123,8 +100,6 @@ static struct host *make_stale_copy(struct rig *rig)
     if (count == 0)
         return NULL;
     struct host *stale = rig_node(rig, nodes[prng_below(&rig->prng, count)]);
-    if (has_lost_values(stale))
-        return NULL;
     stale->is_taken_away = true;
     rig_stop(rig, stale);
     objects[DELETED] = probe_replacing(&objects[DELETED]);
