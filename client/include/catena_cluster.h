@@ -206,6 +206,8 @@ struct catena_cluster {
     uint32_t write_floor; /* replicas that a chain needs to accept writes */
     struct catena_single_disk_writes single_disk_writes;
 };
+/* During a change of leader it waits up to 2 s, or half the timeout, for the election and for the
+ * nodes' reports. A node that the leader cannot vouch for by then is "suspect". */
 CATENA_API enum catena_status catena_cluster_get(struct catena_client *client,
                                                  struct catena_cluster **ret_cluster);
 CATENA_API void catena_cluster_free(struct catena_cluster *cluster);

@@ -119,6 +119,7 @@ static void accept(struct cm_core *core, struct cm_conn *conn, const struct wire
         live->has_chains = beat->chains_count > 0;
     if (beat->full_report && !live->is_reported) {
         live->is_reported = true;
+        live->is_known = true;
         cm_replan_node(core, beat->node);
     }
     cm_rescue_told(core, live, beat);

@@ -5,11 +5,15 @@
 #include "base/features.h"
 #include "base/system/clock.h"
 #include "config_master/core/admin/op_backup.h"
+#include "config_master/core/leader/live.h"
 #include "config_master/core/snapshots/scheduler.h"
 #include "config_master/core/state/cm_state.h"
 #include "config_master/io/figures_internal.h"
 
 enum { PERIOD_US = 1000000, STATUS_PERIOD_US = 5000000, CHAINS_PER_BATCH = 2048 };
+/* R162: a new leader exports nothing about the cluster for up to this long while nodes are suspect.
+ * After that it counts them as down. */
+enum { SUSPECTS_WAIT_US = 3000000 };
 
 enum err master_figures_open(struct master *master, char *ret_text, size_t text_size)
 {
@@ -72,14 +76,17 @@ static void begin_cluster(struct figures *figures)
     cluster->scrubs_overdue = cm_scrubs_overdue(core);
     cluster->snapshots = state->snapshots.live_count - state->snapshots.hold_count;
     cluster->snapshots_overdue = cm_scheduler_overdue(core);
-    for (uint32_t i = 0; i < state->node_count; i++)
+    for (uint32_t i = 0; i < state->node_count; i++) {
+        bool is_suspect = cm_is_suspect(core, state->nodes[i]);
+        cluster->has_suspects = cluster->has_suspects || is_suspect;
         cluster->nodes[i] = (struct figures_node){
             .id = state->nodes[i]->id,
             .incarnation = state->nodes[i]->incarnation,
-            .is_alive = state->nodes[i]->state == WIRE_NODE_ALIVE,
+            .is_alive = state->nodes[i]->state == WIRE_NODE_ALIVE && !is_suspect,
             .space_total = state->nodes[i]->space_total,
             .space_free = state->nodes[i]->space_free,
         };
+    }
 }
 
 static struct figures_node *find_node(struct figures_cluster *cluster, uint32_t id)
@@ -214,7 +221,14 @@ void master_figures_look(struct figures *figures)
     next->configured = master->linked.count;
     next->leader_changes = master->leader_changes;
     next->links = links_up_count(master->links);
-    next->has_cluster = is_leader;
+    if (!is_leader)
+        figures->reports_due_us = 0;
+    else if (figures->reports_due_us == 0)
+        figures->reports_due_us = master->now_us + SUSPECTS_WAIT_US;
+    bool has_suspects = is_leader && next->cluster.has_suspects;
+    if (has_suspects)
+        figures->status_due_us = 0; /* the alarm ends with their reports */
+    next->has_cluster = is_leader && (!has_suspects || master->now_us >= figures->reports_due_us);
     uint64_t backups = cm_backups_sent(server_core(master->server));
     if (backups != next->backups)
         next->backup_ms = clock_wall_ms();

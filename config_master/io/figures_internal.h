@@ -48,6 +48,7 @@ struct figures_status {
 };
 
 struct figures_cluster {
+    bool has_suspects;
     struct figures_chains chains;
     struct figures_node nodes[BOUND_NODES];
     uint32_t node_count;
@@ -88,7 +89,8 @@ struct figures {
     uint32_t next_chain;
     uint64_t due_us;
     uint64_t status_due_us;
-    uint64_t goal; /* applied up to there since there is a leader, this master is ready */
+    uint64_t reports_due_us; /* the end of the wait for the nodes' reports; 0 unless it leads */
+    uint64_t goal;           /* applied up to there since there is a leader, this master is ready */
 };
 
 /* For the port. */

@@ -52,6 +52,11 @@ bool view_is_from_leader(const struct catena_cluster *cluster)
 
 bool view_node_is_alive(const struct catena_node *node)
 {
+    return view_node_is_confirmed(node) || strcmp(node->state, "suspect") == 0;
+}
+
+bool view_node_is_confirmed(const struct catena_node *node)
+{
     return strcmp(node->state, "alive") == 0;
 }
 
@@ -62,7 +67,8 @@ bool view_chain_serves(const struct catena_cluster *cluster, const struct catena
         const struct catena_node *node = view_node(cluster, member->node);
         if (is_joiner(member))
             continue;
-        if (node == NULL || !view_node_is_alive(node) || node->incarnation != member->incarnation)
+        if (node == NULL || !view_node_is_confirmed(node) ||
+            node->incarnation != member->incarnation)
             return false;
     }
     return view_serving_count(chain) > 0;
@@ -93,7 +99,7 @@ struct view_health view_health(const struct catena_cluster *cluster)
         health.chains_frozen += chain->is_frozen && !is_split;
     }
     for (size_t i = 0; i < cluster->node_count; i++)
-        health.nodes_not_alive += !view_node_is_alive(&cluster->nodes[i]);
+        health.nodes_not_alive += !view_node_is_confirmed(&cluster->nodes[i]);
     for (size_t i = 0; i < cluster->master_count; i++) {
         health.masters_unreachable += !cluster->masters[i].is_reachable;
         health.has_leader = health.has_leader || cluster->masters[i].is_leader;

@@ -20,7 +20,10 @@ bool view_awaits_first_features(const struct catena_cluster *cluster);
 /* False if a follower has answered, which knows nothing of drains or erasure coding. Leaders from
  * before feature level 8 cannot be recognized, so any answer counts there. */
 bool view_is_from_leader(const struct catena_cluster *cluster);
+/* R162. A suspect node is alive, so its silence permits nothing; only a confirmed one counts
+ * towards good health. */
 bool view_node_is_alive(const struct catena_node *node);
+bool view_node_is_confirmed(const struct catena_node *node);
 /* NULL if the node is not drained. */
 const struct catena_drain *view_drain(const struct catena_cluster *cluster, uint32_t node);
 /* The slots of coding groups that the drained node still holds. */

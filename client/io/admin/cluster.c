@@ -15,6 +15,8 @@
 #include "wire/transport/forks.h"
 
 enum { NEW_MAP_MS = 2000 }; /* so long a first map is waited for */
+/* R162: with the default timeouts, a new leader has a report or a verdict of every node by then. */
+enum { SETTLE_MS = 2000, SETTLE_PAUSE_MS = 25 };
 
 /* The public struct and the memory of everything it points to. */
 struct box {
@@ -23,6 +25,7 @@ struct box {
     struct wire_node_space *spaces; /* from the leader: newer than those of the map */
     uint32_t space_count;
     struct slice exposures; /* from the leader; the map may have more chains */
+    bool is_unsettled;      /* the masters will know more in a moment */
 };
 
 static char *keep_text(struct box *box, struct slice text)
@@ -266,6 +269,18 @@ static const char *alarms_of(struct box *box, const struct wire_admin_reply *rep
     return keep_text(box, slice_of_text(text));
 }
 
+/* The leader awaits reports, or a majority of the masters is about to elect one. */
+static bool is_unsettled(const struct wire_admin_reply *reply)
+{
+    uint32_t reachable = 0;
+    for (uint32_t i = 0; i < reply->masters_count; i++)
+        reachable += reply->masters[i].reachable;
+    for (uint32_t i = 0; i < reply->spaces_count; i++)
+        if (reply->spaces[i].is_suspect)
+            return true;
+    return reply->leader == 0 && 2 * reachable > reply->masters_count;
+}
+
 static void take_masters(struct wait *wait, const struct call_end *end)
 {
     struct box *box = wait->context;
@@ -273,6 +288,7 @@ static void take_masters(struct wait *wait, const struct call_end *end)
     if (reply == NULL)
         return;
     struct catena_cluster *cluster = &box->cluster;
+    box->is_unsettled = is_unsettled(reply);
     cluster->term = reply->term;
     cluster->version = reply->version;
     if (reply->leader != 0)
@@ -354,6 +370,8 @@ static void take_nodes(struct box *box, const struct cl_map *map)
                                             sizeof *cluster->nodes, compare_nodes);
         if (found == NULL)
             continue;
+        if (box->spaces[i].is_suspect && found->state == state_name(WIRE_NODE_ALIVE))
+            found->state = state_name(WIRE_NODE_SUSPECT);
         found->space_total = box->spaces[i].total;
         found->space_free = box->spaces[i].free;
         cluster->placements[found - cluster->nodes] = (struct catena_placement){
@@ -461,17 +479,43 @@ void catena_cluster_free(struct catena_cluster *cluster)
     mem_free(box);
 }
 
-static enum catena_status get_cluster(struct catena_client *client, struct box *box)
+static enum catena_status pause_before_asking(struct catena_client *client)
 {
-    uint64_t deadline_us = deadline_after(client, 0);
-    const struct admin_call call = {
-        .submit = {.admin_op = WIRE_ADMIN_STATUS, .deadline_us = deadline_us},
-        .take = take_masters,
-        .context = box,
-    };
-    enum catena_status result = admin_call(client, call);
-    if (result != CATENA_OK)
-        return result;
+    struct wait wait;
+    wait_init(&wait, client);
+    wait.call.submit = (struct cl_submit){.kind = CL_OP_TIMER,
+                                          .deadline_us = deadline_after(client, SETTLE_PAUSE_MS)};
+    return wait_finish(&wait);
+}
+
+/* R162: asks again while the answer is unsettled, so that a change of leader raises no false alarm.
+ * That takes at most half of the call's time. *ret_box is set in any case. */
+static enum catena_status get_status(struct catena_client *client, uint64_t deadline_us,
+                                     struct box **ret_box)
+{
+    uint32_t settle_ms = client->timeout_ms / 2 < SETTLE_MS ? client->timeout_ms / 2 : SETTLE_MS;
+    uint64_t until_us = engine_now_us() + settle_ms * 1000ULL;
+    for (;;) {
+        struct box *box = *ret_box = box_new();
+        const struct admin_call call = {
+            .submit = {.admin_op = WIRE_ADMIN_STATUS, .deadline_us = deadline_us},
+            .take = take_masters,
+            .context = box,
+        };
+        enum catena_status status = admin_call(client, call);
+        if (status != CATENA_OK || !box->is_unsettled ||
+            deadline_after(client, SETTLE_PAUSE_MS) > until_us)
+            return status;
+        status = pause_before_asking(client);
+        if (status != CATENA_OK)
+            return status;
+        catena_cluster_free(&box->cluster);
+    }
+}
+
+static enum catena_status get_map(struct catena_client *client, uint64_t deadline_us,
+                                  struct box *box)
+{
     struct wait map;
     wait_init(&map, client);
     map.take = take_map;
@@ -493,8 +537,11 @@ enum catena_status catena_cluster_get(struct catena_client *client,
     enum catena_status status = check_may_block(client);
     if (status != CATENA_OK)
         return status;
-    struct box *box = box_new();
-    status = get_cluster(client, box);
+    uint64_t deadline_us = deadline_after(client, 0);
+    struct box *box;
+    status = get_status(client, deadline_us, &box);
+    if (status == CATENA_OK)
+        status = get_map(client, deadline_us, box);
     if (status != CATENA_OK) {
         catena_cluster_free(&box->cluster);
         return status;

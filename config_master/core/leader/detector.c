@@ -110,6 +110,7 @@ void cm_detector_registered(struct cm_core *core, const struct cm_node *node)
         count_failure(core, live); /* it was gone too short a time to be missed */
     cm_live_begin(live, node->incarnation);
     live->pretender = (struct cm_pretender){0};
+    live->is_known = true;
     live->beat_us = core->now_us;
     live->refused = false;
     live->accused = false;

@@ -60,6 +60,14 @@ bool cm_is_alive(const struct cm_core *core, uint32_t node)
     return known != NULL && (live == NULL ? known->state == WIRE_NODE_ALIVE : live->was_alive);
 }
 
+bool cm_is_suspect(const struct cm_core *core, const struct cm_node *node)
+{
+    const struct cm_live *live = map_get(&core->lives, node->id);
+    bool is_confirmed = core->is_leader && live != NULL && live->was_alive && live->is_reported &&
+                        live->incarnation == node->incarnation;
+    return node->state == WIRE_NODE_ALIVE && !is_confirmed && !PLANTED(R162_SILENCE_IS_HEALTH);
+}
+
 bool cm_member_is_alive(const struct cm_core *core, struct wire_member member)
 {
     const struct cm_node *node = cm_state_node(core->state, member.node);

@@ -94,6 +94,7 @@ struct cm_live {
     bool accused;                /* most of its neighbours hear nothing from it */
     bool was_alive;              /* the verdict at the last judgement */
     bool was_inherited;          /* ... of the leader before us: alive */
+    bool is_known;               /* it has reported to this leader, or registered with it */
     bool is_reported;            /* a full report has come in */
     bool has_chains;             /* its disk had some then */
     uint32_t failures;
@@ -158,6 +159,9 @@ void cm_live_begin(struct cm_live *live, uint64_t incarnation);
 void cm_live_heard(struct cm_core *core, struct cm_live *live);
 /* The detector's latest verdict; the published state if this master has no record of the node. */
 bool cm_is_alive(const struct cm_core *core, uint32_t node);
+/* R162: the map calls the node alive, but it has sent this leader no full report, or the verdict
+ * that it is down is not committed yet. For status only: nothing is decided by it. */
+bool cm_is_suspect(const struct cm_core *core, const struct cm_node *node);
 /* Whether this incarnation is the node's registered one, and is believed to be alive. */
 bool cm_member_is_alive(const struct cm_core *core, struct wire_member member);
 /* The adaptive timeout: how long this node may send no heartbeat before it is judged down. */

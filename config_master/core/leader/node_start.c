@@ -75,19 +75,19 @@ static uint32_t print_matching(const struct cm_core *core,
     return count;
 }
 
-/* It counts as alive only because the previous leader said so. */
+/* The map calls it alive only because a previous leader said so. */
 static bool is_unheard(const struct cm_core *core, const struct cm_node *node)
 {
     const struct cm_live *live = map_get(&core->lives, node->id);
-    return cm_is_alive(core, node->id) && (live == NULL || live->beat_us == 0);
+    return cm_is_suspect(core, node) && (live == NULL || !live->is_known);
 }
 
-/* Without this, a cluster whose nodes are all off is healthy for a second after its masters start,
- * and every election hides the alarms that nodes report. */
+/* R162. Without this, a cluster whose nodes are all off is healthy for a second after its masters
+ * start, and every election hides the alarms that nodes report. */
 void cm_start_print_unheard(const struct cm_core *core, struct text *text)
 {
     if (print_matching(core, is_unheard, text) > 0)
-        text_append(text, ": no heartbeat since this master became leader; ask again in a few "
+        text_append(text, ": no report since this master became leader; ask again in a few "
                           "seconds. ");
 }
 

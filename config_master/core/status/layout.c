@@ -134,6 +134,7 @@ static void fill_spaces(struct cm_core *core, struct wire_message *message)
             .weight = cm_topology_node(core, node).weight,
             .is_weight_set = node->weight_override != 0,
             .used_percent = (uint8_t)(live == NULL ? 0 : cm_space_used_percent(live)),
+            .is_suspect = cm_is_suspect(core, node),
         };
     }
     message->u.admin_reply.spaces = spaces;

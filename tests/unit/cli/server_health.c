@@ -46,6 +46,24 @@ START_TEST(host_is_ready_while_any_chain_serves)
 }
 END_TEST
 
+/* R162. The fourth node has no chain, but may have fragments. */
+START_TEST(suspect_node_is_neither_replicated_nor_gone)
+{
+    struct catena_node four[4];
+    make_healthy();
+    memcpy(four, nodes, sizeof nodes);
+    four[3] = (struct catena_node){.node = 4, .state = "suspect"};
+    view.nodes = four;
+    view.node_count = 4;
+    ck_assert_str_eq(health_replicated(&view, text), "node 4 to report to the leader");
+    four[0].state = four[1].state = "suspect";
+    ck_assert_ptr_nonnull(health_serving(&view));
+    view.masters = &masters[2];
+    view.master_count = 1;
+    ck_assert(!health_is_alone(&view, &plan));
+}
+END_TEST
+
 START_TEST(only_the_first_feature_level_is_waited_for)
 {
     make_healthy();
@@ -180,7 +198,7 @@ SUITE_MAIN("server_health", host_waits_for_its_own_fragments_if_they_can_be_rebu
            node_that_does_not_run_fails_the_checks_that_depend_on_it,
            host_does_not_wait_for_the_resync_of_another,
            replica_of_the_previous_process_does_not_count, host_is_ready_while_any_chain_serves,
-           only_the_first_feature_level_is_waited_for,
+           suspect_node_is_neither_replicated_nor_gone, only_the_first_feature_level_is_waited_for,
            restarted_host_has_to_rejoin_its_chains_and_the_quorum,
            host_waits_for_its_own_resync_but_not_for_a_host_that_is_down,
            host_is_not_alone_while_another_has_a_master_or_a_live_node)

@@ -119,7 +119,7 @@ static const char *missing_of(const struct up *up, const struct catena_cluster *
         const struct catena_node *node = view_node(cluster, process->id);
         /* The pid tells a node that registered now from what the masters remember of one that was
          * killed together with them. */
-        alive += process->role == LOCAL_NODE && node != NULL && view_node_is_alive(node) &&
+        alive += process->role == LOCAL_NODE && node != NULL && view_node_is_confirmed(node) &&
                  local_pid_is_ours((pid_t)node->pid, process->dir);
     }
     if (!health.has_leader)

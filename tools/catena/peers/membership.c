@@ -16,7 +16,7 @@ static bool is_usable(const struct catena_cluster *view, const struct catena_nod
     for (size_t i = 0; i < view->drain_count; i++)
         if (view->drains[i].node == node->node)
             return false;
-    return strcmp(node->state, "alive") == 0;
+    return strcmp(node->state, "down") != 0; /* nothing is replaced on suspicion (R162) */
 }
 
 static size_t count_usable_nodes(const struct catena_cluster *view, uint32_t host)

@@ -98,6 +98,10 @@ const char *health_replicated(const struct catena_cluster *view, char text[HEALT
         if (!view->masters[i].is_reachable)
             return text_format(text, HEALTH_TEXT_SIZE, "master %u at %s to be reachable",
                                view->masters[i].master, view->masters[i].address);
+    for (size_t i = 0; i < view->node_count; i++)
+        if (view_node_is_alive(&view->nodes[i]) && !view_node_is_confirmed(&view->nodes[i]))
+            return text_format(text, HEALTH_TEXT_SIZE, "node %u to report to the leader",
+                               view->nodes[i].node);
     if (health.chains_down + health.chains_short > 0)
         return "every chain to have all its replicas";
     if (!view_is_from_leader(view))

@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "tools/chaos/rig/rig.h"
 #include "tools/chaos/workload/progress.h"
+#include "tools/shared/cluster_view.h"
 
 enum { PEACE_LIMIT_US = 60000000 };
 enum { SCRUB_LIMIT_US = 60000000, SCRUB_RATE = 200 << 20 };
@@ -60,6 +61,10 @@ static bool cluster_is_whole(const struct catena_cluster *cluster, uint32_t node
     for (size_t i = 0; i < cluster->chain_count; i++) {
         if (!chain_is_whole(&cluster->chains[i], why))
             return false;
+        if (!view_chain_serves(cluster, &cluster->chains[i])) {
+            text_append(why, "chain %zu names a process that is gone", i);
+            return false;
+        }
     }
     if (cluster->coding != NULL &&
         (!cluster->coding->is_known || cluster->coding->groups_degraded > 0)) {
@@ -132,9 +137,7 @@ bool rig_strike_beside_first(struct rig *rig)
     struct text why;
     text_init(&why);
     rig_strike_beside(rig);
-    /* Restarted masters call the cluster whole before the nodes are back. Clients know better. */
-    bool is_whole =
-        !rig->is_pair || rig_wait_whole(rig, clock_monotonic_us(), PEACE_LIMIT_US, &why) != 0;
+    bool is_whole = !rig->is_pair || rig_wait_whole(rig, 0, PEACE_LIMIT_US, &why) != 0;
     text_release(&why);
     return is_whole;
 }

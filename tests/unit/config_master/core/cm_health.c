@@ -223,10 +223,67 @@ START_TEST(a_new_leader_calls_no_node_healthy_or_old_before_it_has_heard_it)
     world_node(&world, 2)->is_mute = true;
     take_over_from_a_snapshot();
     world_run(&world, 300000);
-    expect(alarms(), "node 2: no heartbeat since");
+    expect(alarms(), "node 2: no report since");
     ck_assert_int_eq(admin(WIRE_ADMIN_SCRUB, 0, 0, ""), ERR_BUSY);
     world_node(&world, 2)->is_mute = false;
     world_run(&world, 300000);
+    ck_assert_str_eq(alarms(), "");
+    world_release(&world);
+}
+END_TEST
+
+static bool is_suspect(uint32_t node)
+{
+    return status()->spaces[node - 1].is_suspect;
+}
+
+/* R162. The first heartbeat to a new leader names only the chains that have changed. */
+START_TEST(a_new_leader_vouches_for_a_node_only_after_its_full_report)
+{
+    start(3);
+    take_over_from_a_snapshot();
+    ck_assert(is_suspect(1) && is_suspect(2) && is_suspect(3));
+    struct world_node *node = world_node(&world, 2);
+    node->is_full = false;
+    node->is_mute = true; /* no second heartbeat follows at once */
+    world_beat(&world, node);
+    ck_assert(is_suspect(2));
+    expect(alarms(), "nodes 1, 2, 3: no report since");
+    node->is_mute = false;
+    world_run(&world, 300000);
+    ck_assert(!is_suspect(1) && !is_suspect(2) && !is_suspect(3));
+    ck_assert_str_eq(alarms(), "");
+    world_release(&world);
+}
+END_TEST
+
+START_TEST(a_node_that_never_reported_is_not_healthy_while_its_failure_is_being_committed)
+{
+    start(3);
+    for (uint32_t id = 1; id <= 3; id++)
+        world_kill(&world, id);
+    take_over_from_a_snapshot();
+    world.holds_log = true;
+    run_s(2);
+    ck_assert_int_eq(cm_state_node(cm_core_state(world.core), 1)->state, WIRE_NODE_ALIVE);
+    expect(alarms(), "nodes 1, 2, 3: no report since");
+    ck_assert(is_suspect(1));
+    world.holds_log = false;
+    world_commit(&world);
+    ck_assert_int_eq(cm_state_node(cm_core_state(world.core), 1)->state, WIRE_NODE_DOWN);
+    ck_assert(!is_suspect(1));
+    world_release(&world);
+}
+END_TEST
+
+START_TEST(a_replica_that_looks_for_its_lost_values_is_not_healthy)
+{
+    start(3);
+    world_node(&world, 2)->losses[0] = WIRE_REPORT_UNCHECKED;
+    run_s(1);
+    expect(alarms(), "node 2 has lost files of values, and is reading chain 0");
+    world_node(&world, 2)->losses[0] = 0;
+    run_s(1);
     ck_assert_str_eq(alarms(), "");
     world_release(&world);
 }
@@ -288,5 +345,8 @@ SUITE_MAIN("cm_health", a_split_ends_after_a_node_registered_again_with_a_lower_
            a_returning_disk_restarts_no_chain_that_another_disk_served_last,
            an_old_copy_of_the_former_disk_stays_refused_and_status_says_so,
            a_new_leader_calls_no_node_healthy_or_old_before_it_has_heard_it,
+           a_new_leader_vouches_for_a_node_only_after_its_full_report,
+           a_node_that_never_reported_is_not_healthy_while_its_failure_is_being_committed,
+           a_replica_that_looks_for_its_lost_values_is_not_healthy,
            a_drained_node_has_no_disk_alarm, the_alarm_of_a_halted_chain_ends_with_the_halt,
            chains_that_wait_for_the_same_nodes_get_the_same_advice)
