@@ -1,5 +1,6 @@
 #include "chainnode/core/store.h"
 
+#include "base/planted.h"
 #include "chainnode/core/chain.h"
 #include "chainnode/core/format/rows_codec.h"
 #include "chainnode/core/integrity/bad_chunks.h"
@@ -233,7 +234,8 @@ static void cn_progress(struct cn_core *core, struct cn_chain *chain)
         cn_target_progress(core, chain);
     if (cn_is_tail(chain)) {
         /* R48: else the disks of all members may know an older row than what was acknowledged. */
-        bool is_row_stored = chain->row_token <= core->stored_token;
+        bool is_row_stored =
+            chain->row_token <= core->stored_token || PLANTED(R48_EPOCH_NOT_STORED);
         uint64_t limit = is_row_stored ? cn_stable(chain) : chain->committed;
         if (!is_row_stored && cn_stable(chain) > chain->committed)
             core->is_map_wanted = true;

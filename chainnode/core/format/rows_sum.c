@@ -1,6 +1,7 @@
 #include "chainnode/core/format/rows_sum.h"
 
 #include "base/bytes.h"
+#include "base/planted.h"
 #include "chainnode/core/format/rows_codec.h"
 #include "chainnode/core/format/rows_multi.h"
 #include "chainnode/core/types/cn_internal.h"
@@ -133,8 +134,10 @@ enum err cn_sum_row_get(const struct kv *kv, uint32_t chain, const struct cn_sta
     if (err != ERR_OK)
         return err;
     struct cn_sum_row row;
-    bool is_current = value != NULL && cn_sum_row_decode(buf_slice(value), &row) &&
-                      origin_compare(row.at, state->committed) == 0 && row.epoch == state->epoch;
+    bool is_current =
+        value != NULL && cn_sum_row_decode(buf_slice(value), &row) &&
+        ((origin_compare(row.at, state->committed) == 0 && row.epoch == state->epoch) ||
+         PLANTED(R38_OLD_SUM_BELIEVED));
     buf_unref(value);
     if (!is_current)
         return ERR_NOT_FOUND;

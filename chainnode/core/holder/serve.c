@@ -1,5 +1,6 @@
 #include "chainnode/core/holder/serve.h"
 
+#include "base/planted.h"
 #include "chainnode/core/fragment/send.h"
 #include "chainnode/core/replica/group_map.h"
 #include "chainnode/core/state/effects.h"
@@ -133,7 +134,9 @@ void cn_recv_fragment_get(struct cn_core *core, const struct cn_event *event)
     struct cn_holder *holder = cn_holder(core);
     if (holder->reads.count == READS_MAX)
         return; /* the sender asks again, and asks others */
-    if (map_put(&holder->reads, key_of_read(event->node, get->request, get->slot), holder) != NULL)
+    if (map_put(&holder->reads, key_of_read(event->node, get->request, get->slot), holder) !=
+            NULL &&
+        !PLANTED(R121_READ_AGAIN))
         return; /* R121: the answer to the earlier copy is still to come */
     struct cn_work *work = cn_work_submit(core, CN_WORK_READ, was_read);
     work->stub.stripe = get->stripe;

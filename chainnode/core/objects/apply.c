@@ -1,5 +1,6 @@
 #include "chainnode/core/objects/apply.h"
 
+#include "base/planted.h"
 #include "chainnode/core/chunks/chunk_form.h"
 #include "chainnode/core/chunks/purge.h"
 #include "chainnode/core/chunks/references.h"
@@ -237,7 +238,7 @@ static void apply_object(struct cn_core *core, struct cn_chain *chain, const str
     } else {
         struct cn_key key = cn_key_object(chain->id, update->bucket, update->key);
         struct cn_row_facts facts = cn_facts_of(&before);
-        if (before.exists)
+        if (before.exists && !PLANTED(R38_SUM_NOT_ADJUSTED))
             cn_content_row(core, chain, CN_FAMILY_OBJECTS, &key, &facts, false);
         if (after.exists) {
             cn_object_row_put(batch, entry);

@@ -1,5 +1,6 @@
 #include "chainnode/core/objects/apply_version.h"
 
+#include "base/planted.h"
 #include "chainnode/core/chunks/references.h"
 #include "chainnode/core/chunks/release.h"
 #include "chainnode/core/format/rows_codec.h"
@@ -79,6 +80,8 @@ static void change(struct cn_core *core, struct cn_chain *chain, const struct cn
     if (!origin_is_none(update->cut) &&
         cn_keep(core, chain, update, &place->key, &before, is_last, batch))
         is_kept = true;
+    if (place->is_shown && PLANTED(R53_CHUNKS_SHARED))
+        is_kept = cn_values_share_chunks(&before, after);
     if (!is_kept && before.exists && !PLANTED(D47_REMOVED_CHUNKS_KEPT))
         cn_release_value(core, update, &before, batch);
     cn_object_state_release(&before);

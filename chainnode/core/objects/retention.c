@@ -1,6 +1,7 @@
 #include "chainnode/core/objects/retention.h"
 
 #include "base/meta_records.h"
+#include "base/planted.h"
 #include "chainnode/core/objects/object.h"
 #include "chainnode/core/objects/versions.h"
 #include "chainnode/core/replica/halt.h"
@@ -59,6 +60,8 @@ bool cn_retention_admits(struct cn_core *core, struct cn_admission *admission, b
         return false;
     }
     admission->update.cluster_time_ms = PLANTED(R55_OWN_CLOCK) ? core->wall_ms : core->time_ms;
+    if (PLANTED(R128_RUNNING_TIME_COUNTS))
+        admission->update.cluster_time_ms = core->running_ms;
     admission->update.bypasses_governance = bypass;
     return true;
 }
@@ -162,7 +165,8 @@ bool cn_retention_judge(struct cn_core *core, const struct cn_chain *chain,
         update->outcome == ERR_OK && !PLANTED(R73_LOCKED_NULL_REPLACED))
         update->version_id = WIRE_ID_NULL;
     enum err err = PLANTED(R54_REMOVED_THOUGH_KEPT) ? ERR_OK : check(core, chain, update, &why);
-    if (admission->conn != 0 && waits_for_time(core, err, why)) {
+    if (admission->conn != 0 && waits_for_time(core, err, why) &&
+        !PLANTED(R128_RUNNING_TIME_COUNTS)) {
         if (why.retain_ms > core->awaited_ms) {
             core->awaited_ms = why.retain_ms;
             core->is_beat_wanted = true;

@@ -2,6 +2,7 @@
 
 #include "base/contract.h"
 #include "base/hash.h"
+#include "base/planted.h"
 #include "base/sealed.h"
 #include "wire/excerpt.h"
 
@@ -20,7 +21,7 @@ void cn_answer_excerpt(const struct wire_get *get, struct wire_object *object)
     struct buf *parts = buf_copy(excerpt.parts);
     uint64_t checksum = wire_excerpt_checksum(&excerpt, object->checksum);
     /* S12: after the new checksum is made, so that no byte is without one at any time. */
-    if (checksum_bytes(manifest) != object->checksum) {
+    if (checksum_bytes(manifest) != object->checksum && !PLANTED(R126_MANIFEST_NOT_VERIFIED)) {
         buf_unref(parts);
         return;
     }

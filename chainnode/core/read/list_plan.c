@@ -1,5 +1,6 @@
 #include "chainnode/core/read/list_plan.h"
 
+#include "base/planted.h"
 #include "chainnode/core/format/rows_version.h"
 #include "chainnode/core/objects/cuts.h"
 #include "chainnode/core/read/snapshot_read.h"
@@ -140,7 +141,7 @@ static struct cn_chain *chain_of(const struct cn_core *core, const struct cn_lis
 {
     struct cn_chain *chain = cn_chain_get(core, plan->id);
     bool is_same = chain != NULL && chain->epoch == plan->epoch && chain->row.epoch == plan->epoch;
-    return is_same ? chain : NULL;
+    return is_same || PLANTED(R122_OLD_SCAN_APPLIED) ? chain : NULL;
 }
 
 /* The scan has just read the list of cuts, so this does not wait for the disk. */

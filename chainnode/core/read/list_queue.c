@@ -1,5 +1,6 @@
 #include "chainnode/core/read/list_queue.h"
 
+#include "base/planted.h"
 #include "chainnode/core/read/list_plan.h"
 #include "chainnode/core/read/list_scan.h"
 #include "chainnode/core/state/effects.h"
@@ -121,8 +122,8 @@ void cn_list_queue_add(struct cn_core *core, struct cn_list *list)
     LIST_FOREACH (node, &core->scans) {
         struct cn_list_task *task = task_of(node);
         if (!task->is_dropped && is_equal(list, task)) {
-            attach(list, task,
-                   cn_list_plan_is_current(core, task) ? CN_LIST_SERVED : CN_LIST_BEHIND);
+            bool is_current = cn_list_plan_is_current(core, task) || PLANTED(R123_OLD_SCAN_SHARED);
+            attach(list, task, is_current ? CN_LIST_SERVED : CN_LIST_BEHIND);
             return;
         }
     }

@@ -1,6 +1,7 @@
 #include "chainnode/core/read/read.h"
 
 #include "base/features.h"
+#include "base/planted.h"
 #include "base/sealed.h"
 #include "chainnode/core/chunks/attempts.h"
 #include "chainnode/core/format/gaps.h"
@@ -72,7 +73,8 @@ static bool may_fetch(struct cn_core *core, uint64_t conn, const struct wire_get
     const struct cn_references references = {.single.upload = upload,
                                              .manifest = wire_manifest_of(payload),
                                              .has_manifest = part_count != 0};
-    if (!cn_references_are_coded(&core->kv, get->chain, references))
+    if (!cn_references_are_coded(&core->kv, get->chain, references) ||
+        PLANTED(R103_OLD_CLIENT_SERVED))
         return true;
     cn_refuse(core, conn, get->request, ERR_UNSUPPORTED, NULL, CN_CODED_TEXT);
     return false;

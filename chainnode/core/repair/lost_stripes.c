@@ -1,6 +1,7 @@
 #include "chainnode/core/repair/lost_stripes.h"
 
 #include "base/hash.h"
+#include "base/planted.h"
 #include "chainnode/core/chunks/attempts.h"
 #include "chainnode/core/chunks/release.h"
 #include "chainnode/core/chunks/upload_owner.h"
@@ -67,7 +68,7 @@ bool cn_lost_stripes_may_exist(struct cn_core *core, bool *is_incomplete)
     size_t cursor = 0;
     const struct wire_group *group;
     while ((group = cn_group_next(core, &cursor)) != NULL)
-        if (cn_group_margin(core, group) < 0)
+        if (cn_group_margin(core, group) < 0 && !PLANTED(R103_LOSS_NOT_LISTED))
             return true;
     return core->coding.lost.count > 0;
 }

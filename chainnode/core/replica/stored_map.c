@@ -2,6 +2,7 @@
 
 #include "base/bytes.h"
 #include "base/hash.h"
+#include "base/planted.h"
 #include "chainnode/core/format/rows_codec.h"
 #include "chainnode/core/format/stored_deletion.h"
 #include "chainnode/core/format/stored_group.h"
@@ -278,7 +279,7 @@ void cn_stored_map_summary(struct cn_core *core, const struct wire_beat_reply *r
 
 bool cn_is_of_former_masters(const struct cn_core *core, uint64_t founding)
 {
-    return founding < core->founding;
+    return founding < core->founding && !PLANTED(R47_OLD_MASTERS_OBEYED);
 }
 
 void cn_obey_new_masters(struct cn_core *core, uint64_t founding)

@@ -1,5 +1,6 @@
 #include "chainnode/core/replication/recv_forward.h"
 
+#include "base/planted.h"
 #include "chainnode/core/objects/object.h"
 #include "chainnode/core/objects/retention.h"
 #include "chainnode/core/replica/halt.h"
@@ -49,7 +50,8 @@ static bool complete_payload(struct cn_core *core, const struct cn_chain *chain,
     bool is_complete =
         cn_object_state(core, chain, update->bucket, update->key, UINT64_MAX, &before) == ERR_OK &&
         cn_shared_prefix_restore(entry, buf_slice(before.payload)) &&
-        cn_update_fits_payload(update, buf_slice(entry->payload));
+        (cn_update_fits_payload(update, buf_slice(entry->payload)) ||
+         PLANTED(R127_PREFIX_NOT_CHECKED));
     cn_object_state_release(&before);
     return is_complete;
 }

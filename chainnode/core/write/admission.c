@@ -2,6 +2,7 @@
 
 #include "base/features.h"
 #include "base/hash.h"
+#include "base/planted.h"
 #include "base/text.h"
 #include "chainnode/core/format/rows_codec.h"
 #include "chainnode/core/integrity/bad_chunks.h"
@@ -438,7 +439,7 @@ void cn_admit(struct cn_core *core, struct cn_chain *chain, struct cn_admission 
     /* R97: the QUEUED record comes first, so that no failover leaves an object without it. */
     struct cn_queueing queueing;
     if (core->coding.coder != NULL && admission->update.kind == WIRE_ENTRY_PUT &&
-        cn_queueing_of_put(core, admission, &queueing))
+        cn_queueing_of_put(core, admission, &queueing) && !PLANTED(R97_NOT_QUEUED))
         cn_admit_queued(core, chain, &queueing);
     order(core, chain, admission);
 }

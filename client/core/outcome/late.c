@@ -1,5 +1,6 @@
 #include "client/core/outcome/late.h"
 
+#include "base/planted.h"
 #include "client/core/routing/ask.h"
 #include "client/core/routing/reader.h"
 #include "client/core/send/window.h"
@@ -86,6 +87,8 @@ static void ask_for_news(struct cl_core *core, const struct request *request)
 
 static uint64_t resend_us(const struct cl_core *core, const struct request *request)
 {
+    if (PLANTED(R120_SENT_AGAIN))
+        return request->sent_us + backoff_attempt_us(core, request->op);
     return window_progress_us(request) + backoff_resend_us(core, request->op);
 }
 

@@ -1,6 +1,7 @@
 #include "config_master/core/admin/op_chain_forget.h"
 
 #include "base/features.h"
+#include "base/planted.h"
 #include "base/text.h"
 #include "config_master/core/admin/request.h"
 #include "config_master/core/leader/context.h"
@@ -32,7 +33,7 @@ void cm_op_chain_forget(struct cm_core *core, struct cm_request *request)
         bool is_corrupt = core->state->features >= FEATURES_RESCUE &&
                           cm_corruption_lacks_records(core, (uint32_t)request->a, member);
         if (known != NULL && known->incarnation == member.incarnation && !is_corrupt &&
-            cm_is_alive(core, member.node)) {
+            cm_is_alive(core, member.node) && !PLANTED(R64_LIVE_CHAIN_RESTARTED)) {
             cm_request_reply(core, request, ERR_BUSY, 0, 0,
                              "chain %llu has a live replica on node %u and needs no restart",
                              (unsigned long long)request->a, member.node);

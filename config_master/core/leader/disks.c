@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "base/contract.h"
+#include "base/planted.h"
 #include "base/text.h"
 #include "config_master/core/leader/context.h"
 #include "config_master/core/leader/live.h"
@@ -89,7 +90,7 @@ static bool does_better(const struct cm_core *core, struct wire_member member,
     if (live == NULL || live == bad || live->incarnation != member.incarnation ||
         !cm_is_alive(core, member.node) || cm_disk_is_bad(core, live))
         return false;
-    if (!hangs(bad))
+    if (!hangs(bad) || PLANTED(R43_SHARED_DISK_IGNORED))
         return true;
     /* When a disk under all answers again, one node says so first: the others get time for that. */
     return live->disk.wait_us < DISK_PROOF_US &&

@@ -116,7 +116,8 @@ static void give_up_disks(const struct cm_core *core, struct cm_facts *facts,
     for (uint32_t i = 0; i < facts->input.nodes_count; i++) {
         struct plan_node *fact = &facts->nodes[i];
         struct wire_member process = {.node = fact->node, .incarnation = fact->incarnation};
-        if (cm_row_names_process(row, process) && cm_disk_gives_way(core, row, process))
+        if (cm_row_names_process(row, process) && cm_disk_gives_way(core, row, process) &&
+            !PLANTED(R43_STALL_IGNORED))
             fact->is_alive = false;
     }
 }

@@ -1,5 +1,6 @@
 #include "config_master/core/snapshots/losses.h"
 
+#include "base/planted.h"
 #include "config_master/core/leader/context.h"
 #include "config_master/core/leader/live.h"
 #include "config_master/core/state/bucket_snapshots.h"
@@ -58,7 +59,7 @@ void cm_snapshot_losses_mark(const struct cm_core *core, struct wire_map_snapsho
             continue;
         for (uint32_t i = 0; i < count; i++)
             if (snapshots[i].id >= loss->first && snapshots[i].id <= loss->last)
-                snapshots[i].is_damaged = true;
+                snapshots[i].is_damaged = !PLANTED(R141_LOSS_NOT_MARKED);
     }
 }
 

@@ -5,6 +5,7 @@
 #include "base/buf.h"
 #include "base/contract.h"
 #include "base/hash.h"
+#include "base/planted.h"
 
 static void drop_oldest(struct cm_change_log *log, uint32_t count)
 {
@@ -74,5 +75,6 @@ bool cm_change_log_find(const struct cm_change_log *log, struct cm_change_positi
         next--;
     struct cm_change_position found = cm_change_log_position(log, next);
     *ret_next = next;
-    return found.index == position.index && found.stamp == position.stamp;
+    return found.index == position.index &&
+           (found.stamp == position.stamp || PLANTED(R129_STAMP_IGNORED));
 }

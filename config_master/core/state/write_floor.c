@@ -1,8 +1,11 @@
 #include "config_master/core/state/write_floor.h"
 
+#include "base/planted.h"
+
 uint32_t cm_write_floor(const struct cm_state *state, uint32_t replicas)
 {
-    uint64_t preset = cm_state_setting(state, CM_DEFAULT_FLOOR_SETTING, 1);
+    uint64_t preset =
+        PLANTED(R130_NO_DEFAULT_FLOOR) ? 1 : cm_state_setting(state, CM_DEFAULT_FLOOR_SETTING, 1);
     return (uint32_t)cm_state_setting(state, "write-floor", preset < replicas ? preset : 1);
 }
 
