@@ -21,6 +21,7 @@
  * fails: -DBREAK=GARBAGE_IS_GUESSED
  * fails: -DBREAK=REBUILT_WITHOUT_MARK
  * fails: -DBREAK=DROPPED_EARLY
+ * fails: -DBREAK=GIVEN_BACK_COMPLETE
  */
 #define OLD_PUT_ACCEPTED 1     /* R104 */
 #define PUT_WHILE_MOVING 2     /* R104: the outgoing holder misses a stripe, and is reinstated */
@@ -32,6 +33,7 @@
 #define GARBAGE_IS_GUESSED 8   /* R107: a fragment that a sibling lacks is deleted */
 #define REBUILT_WITHOUT_MARK 9 /* R107 */
 #define DROPPED_EARLY 10       /* R108 */
+#define GIVEN_BACK_COMPLETE 11 /* R111: a holder that returns has missed a stripe */
 #ifndef BREAK
 #define BREAK 0
 #endif
@@ -115,8 +117,10 @@ end: do
 
 active proctype masters() {
 end: do
-  /* A move begins, or is called off: then the outgoing holder is complete again. */
+  /* A move begins, also back to a holder that has returned with its old slot. Or it is called off,
+   * even while the outgoing holder is away: then that one is complete again. */
   :: d_step { epoch < LAST_EPOCH -> epoch++; is_whole = !is_whole }
+  :: d_step { BREAK == GIVEN_BACK_COMPLETE && is_whole && epoch == 1 -> epoch++ }
   :: d_step { !is_whole && (reported[HOLDER(epoch)] == epoch || (BREAK == OLD_REPORT_COUNTS && reported[HOLDER(epoch)] != 0)) ->
        is_whole = 1 }
   od

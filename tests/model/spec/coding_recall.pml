@@ -8,6 +8,7 @@
  *   RESTART  the stripe was coded in a history that its chain has lost, so rebuilds may skip it
  *   RECALL   the masters count a former holder as complete
  *   RESTORE  restored masters lack the group, and adopt it from whichever nodes report first
+ *   DRAIN    a former holder counts as drained, and its disk is wiped without a hand-back
  *
  * The claim: the disks always have k different fragments.
  *
@@ -20,6 +21,12 @@
  * fails: -DNO_HAND_BACK -DRESTORE
  * fails: -DRESTART -DUNHELD_IS_DELETED
  * fails: -DRESTORE -DABSENT_IS_RETIRED
+ * holds: -DDRAIN
+ * fails: -DDRAIN -DDRAINED_WITHOUT_REPORTS
+ * fails: -DDRAIN -DDRAINED_WHEN_REPLACED
+ * fails: -DDRAIN -DRECALL    a limit, like the next two: so a removed disk must stay a donor
+ * fails: -DDRAIN -DRESTORE
+ * fails: -DDRAIN -DRESTART
  */
 #define VACANT 6
 #define FORMER(s) (holder[s] ^ 1)
@@ -35,6 +42,14 @@
 #define MAY_DELETE(s) (HELD(s) || !ANY_HELD)
 #else
 #define MAY_DELETE(s) HELD(s)
+#endif
+
+#if defined(DRAINED_WITHOUT_REPORTS)
+#define IS_DRAINED(s) (IS_COMPLETE(0) && IS_COMPLETE(1) && IS_COMPLETE(2))
+#elif defined(DRAINED_WHEN_REPLACED)
+#define IS_DRAINED(s) ((confirmed >> s) & 1)
+#else
+#define IS_DRAINED(s) IS_WHOLE
 #endif
 
 #if defined(RESTART) || defined(LOST_IS_FORGOTTEN)
@@ -69,6 +84,9 @@ end: do
   :: d_step { IS_WHOLE && has[FORMER(s)] -> HELD(s) = 1 }
 #endif
   :: d_step { IS_WHOLE && MAY_DELETE(s) -> has[FORMER(s)] = 0 }
+#ifdef DRAIN
+  :: d_step { IS_DRAINED(s) -> has[FORMER(s)] = 0 }
+#endif
 #ifdef ABSENT_IS_RETIRED
   :: d_step { VACANCIES == 3 -> has[2 * s] = 0; has[2 * s + 1] = 0 }
 #endif
