@@ -209,7 +209,11 @@ static void become_member(struct cn_core *core, struct cn_chain *chain, enum cn_
     bool is_prefix = is_recovered && chain->content.is_prefix && chain->was_member;
     if (chain->role == CN_ROLE_JOINER &&
         (chain->proof.needs_values || chain->lost.has_placeholders))
-        cn_proof_want(core, chain); /* the resync has met corruption */
+        cn_proof_want(core, chain);        /* the resync has met corruption */
+    if (cn_may_lack_values(core, chain)) { /* R62: nothing else would find what is missing */
+        chain->proof.needs_values = true;
+        cn_proof_want_now(core, chain);
+    }
     if (!was_serving)
         cn_losses_load(core, chain);
     chain->donor = (struct cn_stale_donor){0};

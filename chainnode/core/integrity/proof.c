@@ -61,6 +61,13 @@ static bool reads_values(const struct cn_core *core, const struct cn_chain *chai
                                     (chain->proof.is_disputed && !cn_repair_is_on(core)));
 }
 
+/* R39. If this copy started the chain alone, those that are whole would be out of date before the
+ * damage is found. Once it has served, it was either checked by a copy or the best there is. */
+bool cn_may_lack_values(const struct cn_core *core, const struct cn_chain *chain)
+{
+    return core->options.has_lost_values && chain->role == CN_ROLE_NONE && !chain->has_served;
+}
+
 bool cn_proof_is_in_doubt(const struct cn_chain *chain)
 {
     return cn_is_serving(chain) &&

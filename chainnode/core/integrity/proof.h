@@ -17,6 +17,8 @@ void cn_proof_change(struct cn_chain *chain, unsigned family, struct slice key,
 void cn_proofs_emit(struct cn_core *core);
 /* Rotten, and others have the rows: it answers nothing until the master has taken it out. */
 bool cn_is_replaced(const struct cn_chain *chain);
+/* A stale replica on a node that has lost files of values, of whichever chains. */
+bool cn_may_lack_values(const struct cn_core *core, const struct cn_chain *chain);
 /* The next verification decides which replica replaces which, so it must also read the values of
  * small objects. */
 bool cn_proof_is_in_doubt(const struct cn_chain *chain);

@@ -2,6 +2,7 @@
 
 #include "base/features.h"
 #include "chainnode/core/integrity/bad_chunks.h"
+#include "chainnode/core/integrity/proof.h"
 #include "chainnode/core/replica/lineage.h"
 #include "chainnode/core/split/twin.h"
 #include "chainnode/core/state/losses.h"
@@ -11,13 +12,6 @@ bool cn_chain_has_report(const struct cn_chain *chain)
 {
     return !chain->is_half && (chain->role != CN_ROLE_NONE || chain->is_on_disk ||
                                chain->is_halted || chain->is_blocked);
-}
-
-/* R39. If this copy started the chain alone, those that are whole would be out of date before the
- * damage is found. Once it has served, it was either checked by a copy or the best there is. */
-static bool may_lack_values(const struct cn_core *core, const struct cn_chain *chain)
-{
-    return core->options.has_lost_values && chain->role == CN_ROLE_NONE && !chain->has_served;
 }
 
 /* What a replica lacks although it is not corrupt is reported like its corrupt chunks (R59). */
@@ -46,8 +40,10 @@ static uint32_t report_flags(const struct cn_core *core, const struct cn_chain *
         flags |= WIRE_REPORT_DAMAGED;
     if (chain->proof.is_rotten)
         flags |= WIRE_REPORT_ROTTEN;
-    else if (may_lack_values(core, chain))
+    else if (cn_may_lack_values(core, chain))
         flags |= WIRE_REPORT_ROTTEN | WIRE_REPORT_UNCHECKED;
+    else if (core->options.has_lost_values && chain->proof.needs_values && cn_is_serving(chain))
+        flags |= WIRE_REPORT_UNCHECKED;
     else if (chain->proof.is_proven && cn_is_serving(chain) &&
              (chain->proof.has_read_values || cn_repair_is_on(core)))
         flags |= WIRE_REPORT_PROVEN;

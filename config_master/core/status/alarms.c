@@ -49,6 +49,11 @@ static void print_chain(const struct cm_core *core, uint32_t chain, struct text 
                         "node %u cannot read a record of chain %u, so the resync of its joining "
                         "replica is blocked: see the log of node %u. ",
                         seen->member.node, chain, seen->member.node);
+        if ((seen->flags & WIRE_REPORT_UNCHECKED) != 0 && cm_seen_is_member(core, chain, seen))
+            text_append(text,
+                        "node %u has lost files of values, and is reading chain %u to find what is "
+                        "missing: wait for the result, and check its disk. ",
+                        seen->member.node, chain);
         if (seen->member.node == 0 || !cm_marks_is_rolled_back(core, chain, seen))
             continue;
         text_append(text,
