@@ -166,11 +166,8 @@ static void run(struct node *node, struct cn_effect *effect)
                         node->batches_submitted);
         return;
     case CN_EFFECT_WORK:
-        if (!work_pool_submit(effect->work->kind == CN_WORK_SCAN ? node->scans : node->works,
-                              effect->work))
-            node_halt(node, ERR_SHORTAGE,
-                      "cannot start a thread for listings or erasure coding: raise the limit of "
-                      "threads (ulimit -u)");
+        work_pool_submit(effect->work->kind == CN_WORK_SCAN ? node->scans : node->works,
+                         effect->work);
         effect->work = NULL;
         return;
     case CN_EFFECT_LEAVE_BEHIND:

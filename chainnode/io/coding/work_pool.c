@@ -48,7 +48,9 @@ struct work_pool *work_pool_new(const struct work_pool_options *options)
     list_init(&pool->works);
     int failure = pthread_mutex_init(&pool->mutex, NULL);
     failure |= pthread_cond_init(&pool->changed, NULL);
+    failure |= pthread_create(&pool->threads[0], NULL, run, pool);
     PRE(failure == 0);
+    pool->started = 1;
     return pool;
 }
 
@@ -69,15 +71,13 @@ void work_pool_free(struct work_pool *pool)
     mem_free(pool);
 }
 
-bool work_pool_submit(struct work_pool *pool, struct cn_work *work)
+void work_pool_submit(struct work_pool *pool, struct cn_work *work)
 {
     (void)pthread_mutex_lock(&pool->mutex);
     list_append(&pool->works, &work->link);
     if (pool->started < pool->options.threads &&
         pthread_create(&pool->threads[pool->started], NULL, run, pool) == 0)
         pool->started++;
-    bool has_threads = pool->started > 0;
     (void)pthread_mutex_unlock(&pool->mutex);
     (void)pthread_cond_signal(&pool->changed);
-    return has_threads;
 }

@@ -1,5 +1,6 @@
 /* The threads that run the core's works (CN_EFFECT_WORK). They are not the chunk readers, so that
- * clients never queue behind background coding. They start with the first works. */
+ * clients never queue behind background coding. One starts with the pool, so that a node goes on
+ * when the system refuses threads later. The others start with the first works. */
 #ifndef CATENA_CHAINNODE_IO_CODING_WORK_POOL_H
 #define CATENA_CHAINNODE_IO_CODING_WORK_POOL_H
 
@@ -19,7 +20,7 @@ struct work_pool_options {
 struct work_pool *work_pool_new(const struct work_pool_options *options);
 /* Waits for the works that are running, and drops the others. NULL is allowed. */
 void work_pool_free(struct work_pool *pool);
-/* Takes the work. False: the pool has no thread, and the system refuses one. */
-bool work_pool_submit(struct work_pool *pool, struct cn_work *work);
+/* Takes the work. */
+void work_pool_submit(struct work_pool *pool, struct cn_work *work);
 
 #endif

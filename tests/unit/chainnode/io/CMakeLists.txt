@@ -25,6 +25,8 @@ catena_unit_test(test_masters LIBS catena_daemon catena_wire
 catena_unit_test(test_chunk_reader LIBS catena_node_parts catena_cn_core)
 target_link_options(test_chunk_reader PRIVATE -Wl,--wrap=clock_monotonic_us)
 catena_unit_test(test_get_queue LIBS catena_node_parts)
+catena_unit_test(test_work_pool LIBS catena_node_io)
+target_link_options(test_work_pool PRIVATE -Wl,--wrap=pthread_create)
 catena_unit_test(test_peers LIBS catena_node_io catena_test_lib SOURCES ../../transport/harness.c)
 catena_unit_test(test_recovery LIBS catena_node_io catena_test_files)
 target_link_options(test_recovery PRIVATE -Wl,--wrap=file_write,--wrap=fsetxattr,--wrap=journal_begin)

@@ -193,11 +193,10 @@ bool chunk_reader_submit_fragment(struct chunk_reader *reader, uint64_t conn,
     return chunk_reader_submit(reader, conn, &(struct wire_chunk_get){.request = request->request});
 }
 
-bool work_pool_submit(struct work_pool *pool, struct cn_work *work)
+void work_pool_submit(struct work_pool *pool, struct cn_work *work)
 {
     (void)pool;
     (void)work;
-    return true;
 }
 
 void store_writer_queue(struct store_writer *writer, uint64_t token, struct kv_batch *batch,
