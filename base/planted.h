@@ -126,7 +126,7 @@
     X(R47_OLD_MASTERS_OBEYED, "R47", "chain", "a node obeys masters of a lower cluster generation") \
     X(R48_EPOCH_NOT_STORED, "R48", "chain", "a tail commits in an epoch whose configuration is not on its disk") \
     X(R53_CHUNKS_SHARED, "R53", "chain", "replacing a key's record releases the chunks of its version") \
-    X(R61_IDS_FROM_BACKUP, "R61", "master", "restored masters continue from the counters of the backup") \
+    X(R61_IDS_FROM_BACKUP, "R61", "master", "restored masters issue the session ids after those of the backup again") \
     X(R64_LIVE_CHAIN_RESTARTED, "R64", "master", "a chain is restarted although a live replica lacks nothing") \
     X(R64_LOSS_NOT_GIVEN_UP, "R64", "chain", "a replica that restarts its chain keeps waiting for its lost records") \
     X(R97_NOT_QUEUED, "R97", "chain", "a put under a coding policy gets no QUEUED record") \

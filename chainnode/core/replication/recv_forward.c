@@ -50,8 +50,7 @@ static bool complete_payload(struct cn_core *core, const struct cn_chain *chain,
     bool is_complete =
         cn_object_state(core, chain, update->bucket, update->key, UINT64_MAX, &before) == ERR_OK &&
         cn_shared_prefix_restore(entry, buf_slice(before.payload)) &&
-        (cn_update_fits_payload(update, buf_slice(entry->payload)) ||
-         PLANTED(R127_PREFIX_NOT_CHECKED));
+        cn_update_fits_payload(update, buf_slice(entry->payload));
     cn_object_state_release(&before);
     return is_complete;
 }
@@ -74,7 +73,8 @@ static bool may_append(struct cn_core *core, struct cn_chain *chain, struct cn_e
         return false;
     }
     if (!complete_payload(core, chain, entry) ||
-        !cn_update_is_intact(update, buf_slice(entry->payload))) {
+        !(cn_update_is_intact(update, buf_slice(entry->payload)) ||
+          (entry->shared_bytes > 0 && PLANTED(R127_PREFIX_NOT_CHECKED)))) {
         core->dropped++;
         TRACE(&core->options.trace, "chain %u epoch %llu: %llu.%llu arrives damaged", chain->id,
               (unsigned long long)chain->epoch, (unsigned long long)update->origin.epoch,

@@ -726,10 +726,9 @@ static void restore_chains(struct cm_restore *restore, uint64_t index, bool is_n
  * restored from it before have gone on from them too. */
 static void restart_counters(struct cm_state *state, uint64_t index)
 {
-    if (!PLANTED(R61_IDS_FROM_BACKUP)) {
-        state->last_bucket = index;
+    state->last_bucket = index;
+    if (!PLANTED(R61_IDS_FROM_BACKUP))
         state->last_session = index;
-    }
     state->keys_version = index;
     /* 0 means that there is none. */
     if (state->trust.version != 0)

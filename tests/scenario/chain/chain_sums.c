@@ -618,6 +618,31 @@ START_TEST(a_store_without_sums_is_counted_once)
 }
 END_TEST
 
+/* As an older release leaves it, which applies entries and knows no checksum. */
+START_TEST(a_sum_of_another_position_counts_as_missing)
+{
+    struct cn_key key = cn_key_sum(0);
+    struct buf *older = NULL;
+    put_many(0, 10);
+    world_advance(world, 1000000);
+    ck_assert_int_eq(kv_get(&world->nodes[2].kv, CN_FAMILY_META, cn_key_slice(&key), &older),
+                     ERR_OK);
+    ck_assert_ptr_nonnull(older);
+    put_many(10, 20);
+    world_advance(world, 1000000);
+    world_crash(world, 2, SIZE_MAX);
+    struct kv_batch *batch = kv_batch_new();
+    kv_batch_put(batch, CN_FAMILY_META, cn_key_slice(&key), buf_slice(older), NULL);
+    buf_unref(older);
+    change(2, batch);
+    world_crash(world, 1, SIZE_MAX);
+    world_restart(world, 2);
+    world_row_push(world, 0, "2", 3);
+    ck_assert(is_synced_soon());
+    ck_assert(!world_view(world, 2, 0).is_damaged);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("chain_sums");
@@ -644,6 +669,7 @@ int main(void)
     tcase_add_test(tests, a_copy_that_damage_has_ended_begins_again_when_the_rows_are_whole);
     tcase_add_test(tests, a_copy_that_was_given_up_is_not_begun_by_a_late_message);
     tcase_add_test(tests, a_store_without_sums_is_counted_once);
+    tcase_add_test(tests, a_sum_of_another_position_counts_as_missing);
     suite_add_tcase(suite, tests);
     SRunner *runner = srunner_create(suite);
     srunner_run_all(runner, CK_NORMAL);

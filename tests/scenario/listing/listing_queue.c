@@ -1,5 +1,6 @@
 /* Scans run in slices outside the core's steps, and listings queue for them (R122, R123). The
  * chain's replicas are nodes 1 and 2. Works run only when a test says so. */
+#include "chainnode/core/format/rows_codec.h"
 #include "chainnode/core/format/work.h"
 #include "tests/scenario/chain/lib/fixture.h"
 
@@ -117,6 +118,23 @@ START_TEST(a_listing_is_refused_if_the_epoch_ends_during_its_scan)
     reconfigure("1");
     (void)run_all_slices();
     assert_refused(world, request, ERR_WRONG_EPOCH);
+}
+END_TEST
+
+/* A resync in the new epoch may have replaced the records that it could not read. */
+START_TEST(what_a_scan_has_found_does_not_count_in_another_epoch)
+{
+    struct cn_key key = cn_key_object(0, WORLD_BUCKET, slice_of_text("k01"));
+    (void)ask();
+    world->are_disks_broken = true;
+    kv_memory_cut(tail()->store, CN_FAMILY_OBJECTS, cn_key_slice(&key), ERR_CORRUPT);
+    struct cn_work *slice = run_slice();
+    kv_memory_mend(tail()->store);
+    reconfigure("21");
+    struct cn_event event = {.kind = CN_EVENT_WORKED, .work = slice};
+    world_event(world, TAIL, &event);
+    ck_assert(!world_view(world, TAIL, 0).is_damaged);
+    cn_work_free(slice);
 }
 END_TEST
 
@@ -247,6 +265,7 @@ int main(void)
     const TTest *const tests[] = {
         a_listing_reads_only_in_slices_and_others_are_served_between_them,
         a_listing_is_refused_if_the_epoch_ends_during_its_scan,
+        what_a_scan_has_found_does_not_count_in_another_epoch,
         a_listing_is_refused_when_the_lease_ends_during_its_scan,
         duplicates_share_a_scan_and_are_all_answered,
         equal_listings_after_a_write_share_the_next_scan,
