@@ -37,6 +37,23 @@ for check in layers circles headers_alone banned files docs limits; do
     }
 done
 
+# rules EXPECTED BUG CODE EXCUSE: the one line of base/planted.h, of a source and of unplanted.txt.
+rules() {
+    fresh
+    mkdir -p "$tree/base" "$tree/tests/planted"
+    echo "$2" >"$tree/base/planted.h"
+    echo "$3" >"$tree/base/a.c"
+    echo "$4" >"$tree/tests/planted/unplanted.txt"
+    (cd "$tree" && tests/style/rules.sh >/dev/null 2>&1)
+    [ $? = "$1" ] || { echo "rules.sh does not exit with $1 for: ${*:2}" && bad=1; }
+}
+rules 0 'X(A, "R1, case 2", "chain", "broken")' 'PLANTED(A)' ''
+rules 0 '' '' 'R1 base/a.c a reason'
+rules 1 'X(A, "R12", "chain", "broken")' 'PLANTED(A)' ''
+rules 1 'X(A, "R1", "chain", "broken")' 'PLANTED(AB)' ''
+rules 1 'X(A, "R1", "chain", "broken")' 'PLANTED(A)' 'R1 base/a.c a reason'
+rules 1 '' '' 'R1 base/a.c'
+
 plant layers base/a.c '#include "wire/messages.h"'
 plant layers chainnode/core/a.c '#include "config_master/core/cm_core.h"'
 plant layers chainnode/core/a.c '#include <time.h>'

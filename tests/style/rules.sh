@@ -1,0 +1,33 @@
+#!/usr/bin/env bash
+# Every rule of docs/protocol.md has a planted bug, or tests/planted/unplanted.txt says why not. Every planted bug is in the code.
+# Whether a suite finds it is for tests/planted/run to show.
+set -u
+. tests/style/sources.sh
+bad=0
+complain() {
+    echo "$*"
+    bad=1
+}
+excuses=tests/planted/unplanted.txt
+rules=$(grep -oE '\*\*R[0-9]+\*\*' docs/protocol.md | tr -d '*')
+planted=$(sed -nE 's/^ *X\(\w+, "([^"]*)".*/\1/p' base/planted.h | grep -owE 'R[0-9]+')
+excused=$(cut -d " " -f 1 $excuses)
+names=$(sed -nE 's/^ *X\((\w+), ".*/\1/p' base/planted.h)
+used=$(sources '*.c' '*.h' | grep -v '^tests/' | xargs grep -ohE 'PLANTED\(\w+\)')
+
+for rule in $rules; do
+    grep -qx "$rule" <<<"$planted"$'\n'"$excused" ||
+        complain "$rule has no planted bug: add one to base/planted.h, or a reason to $excuses"
+done
+
+while read -r rule test reason; do
+    case "$rule" in '#'* | '') continue ;; esac
+    grep -qx "$rule" <<<"$rules" || complain "$excuses: docs/protocol.md does not state $rule"
+    ! grep -qx "$rule" <<<"$planted" || complain "$excuses: $rule has a planted bug, so remove its line"
+    [[ -f $test && -n $reason ]] || complain "$excuses: $rule needs the file of its test, and a reason"
+done <$excuses
+
+for name in $names; do
+    [[ $used == *"PLANTED($name)"* ]] || complain "base/planted.h: no code asks PLANTED($name)"
+done
+exit $bad
