@@ -8,7 +8,7 @@
  *   RESTART  the stripe was coded in a history that its chain has lost, so rebuilds may skip it
  *   RECALL   the masters count a former holder as complete
  *   RESTORE  restored masters lack the group, and adopt it from whichever nodes report first
- *   DRAIN    a former holder counts as drained, and its disk is wiped without a hand-back
+ *   DRAIN    a former holder is down and cannot hand back, counts as drained, and is wiped
  *
  * The claim: the disks always have k different fragments.
  *
