@@ -6,6 +6,7 @@
 #include "chainnode/core/format/rows_sum.h"
 #include "chainnode/core/format/rows_version.h"
 #include "chainnode/core/objects/kept.h"
+#include "chainnode/core/replica/lineage.h"
 #include "chainnode/core/replica/rotten.h"
 #include "chainnode/core/state/effects.h"
 #include "chainnode/core/state/entry.h"
@@ -21,14 +22,15 @@ enum { ROWS_AT_ONCE = 256, DELETED_AT_ONCE = 64, PAUSE_US = 10000, REST_US = 100
 
 static const unsigned families[] = {CN_FAMILY_OBJECTS, CN_FAMILY_MULTI, CN_FAMILY_UPLOADS};
 
-/* A commit in an epoch proves that every member has entered it (R7). A chain that is not on this
- * node is taken to work: it has other members than it began with. */
+/* A commit in an epoch proves that every member has entered it (R7). Of a chain without this
+ * process, only the map tells: it has had another epoch, and one of its members must be alive. */
 static bool has_committed(const struct cn_core *core, const struct cn_chain *chain)
 {
     if (chain == NULL || chain->row.epoch == 0 || chain->is_halted)
         return false;
-    return cn_row_my_index(core, &chain->row) < 0 ||
-           (cn_is_serving(chain) && chain->committed > chain->inherited);
+    if (cn_row_my_index(core, &chain->row) < 0)
+        return cn_row_has_live_member(core, &chain->row);
+    return cn_is_serving(chain) && chain->committed > chain->inherited;
 }
 
 /* Until the chains work that have these keys now, somebody may need the rows here again. */

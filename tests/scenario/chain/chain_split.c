@@ -528,6 +528,31 @@ START_TEST(rows_of_the_other_half_stay_until_it_works)
 }
 END_TEST
 
+/* The other half goes on without node 1, and then loses its members. */
+START_TEST(rows_of_the_other_half_stay_while_it_is_down_on_other_nodes)
+{
+    static const uint32_t lower[] = {1};
+    static const uint32_t upper[] = {2, 3};
+    get_ready();
+    size_t before = world_rows(world, 1, CN_FAMILY_OBJECTS, 0);
+    world_split(world);
+    world_row(world, 0, lower, ARRAY_COUNT(lower), 0);
+    world_row(world, 1, upper, ARRAY_COUNT(upper), 0);
+    world->tells_deaths = true;
+    world_crash(world, 2, SIZE_MAX);
+    world_crash(world, 3, SIZE_MAX);
+    world_push_all(world);
+    world_advance(world, 10000000);
+    ck_assert_uint_eq(world_rows(world, 1, CN_FAMILY_OBJECTS, 0), before);
+    world_restart(world, 2);
+    world_row_push(world, 1, "2", 0);
+    world_advance(world, 10000000);
+    ck_assert_uint_eq(world_rows(world, 1, CN_FAMILY_OBJECTS, 0) +
+                          world_rows(world, 2, CN_FAMILY_OBJECTS, 1),
+                      objects_expected());
+}
+END_TEST
+
 /* It leaves the new chain before it has heard that there is one. */
 START_TEST(who_is_taken_out_of_the_half_does_not_read_by_the_whole_chain)
 {
@@ -572,6 +597,7 @@ int main(void)
     tcase_add_test(tests, what_the_lower_half_does_is_not_in_the_upper_one);
     tcase_add_test(tests, a_half_that_was_counted_on_is_not_made_anew);
     tcase_add_test(tests, rows_of_the_other_half_stay_until_it_works);
+    tcase_add_test(tests, rows_of_the_other_half_stay_while_it_is_down_on_other_nodes);
     tcase_add_test(tests, who_is_taken_out_of_the_half_does_not_read_by_the_whole_chain);
     suite_add_tcase(suite, tests);
     SRunner *runner = srunner_create(suite);
