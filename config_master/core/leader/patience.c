@@ -345,12 +345,15 @@ struct cm_wait cm_patience(const struct cm_core *core, uint32_t chain)
     return wait.count >= missing ? wait : (struct cm_wait){0};
 }
 
-static bool may_have_stale_replica(const struct cm_core *core, uint32_t chain,
-                                   const struct cm_live *live)
+/* A stale replica stops being one when its resync begins. The answer must not change then, or that
+ * resync would be cancelled and begun again without end. */
+static bool may_have_left(const struct cm_core *core, uint32_t chain, const struct cm_live *live)
 {
+    const struct plan_row *row = &core->state->chains[chain].active;
     const struct cm_node *node = cm_state_node(core->state, live->node);
     const struct wire_retired name = {.kind = WIRE_RETIRED_REPLICA, .subject = chain};
-    return live->old_copies > 0 ||
+    return row->joiner.node == live->node || core->state->node_count <= row->replicas ||
+           live->old_copies > 0 ||
            (node != NULL && cm_retired_find(cm_retired_disk(core->state, node), &name) != NULL);
 }
 
@@ -360,7 +363,7 @@ bool cm_patience_misses(const struct cm_core *core, uint32_t chain, const struct
     for (uint32_t i = 0; i < absences->count; i++) {
         uint32_t node = absences->places[i].member.node;
         if (absences->places[i].left_us != 0 &&
-            (node == live->node || (node == 0 && may_have_stale_replica(core, chain, live))))
+            (node == live->node || (node == 0 && may_have_left(core, chain, live))))
             return true;
     }
     return false;

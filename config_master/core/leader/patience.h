@@ -45,7 +45,8 @@ uint64_t cm_expected_until_us(const struct cm_core *core, const struct cm_node *
 uint64_t cm_awaited_until_us(const struct cm_core *core, const struct cm_node *node,
                              uint64_t since_us, bool is_urgent);
 /* Whether the chain is short because that node left it, however long ago and on whatever disk. If
- * that was before this master started, any node with stale replicas may be the one. */
+ * that was before this master started, the one may be any node with stale replicas, the joiner, or
+ * any node of a cluster that has none to spare. */
 bool cm_patience_misses(const struct cm_core *core, uint32_t chain, const struct cm_live *live);
 struct cm_wait cm_patience(const struct cm_core *core, uint32_t chain);
 /* When a short chain for which nothing can be done now is looked at again. */

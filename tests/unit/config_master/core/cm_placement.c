@@ -493,6 +493,57 @@ START_TEST(a_node_takes_back_its_place_in_a_cluster_that_is_nearly_full)
 }
 END_TEST
 
+/* A snapshot does not say which node has left a chain. */
+static void start_from_a_snapshot(void)
+{
+    struct buf *snapshot = cm_state_snapshot(cm_core_state(world.core));
+    world_take_over(&world);
+    world_step(&world, &(struct cm_event){
+                           .kind = CM_EVENT_RESTORE, .index = world.index, .data = snapshot});
+    buf_unref(snapshot);
+    world_become_leader(&world);
+}
+
+/* Its disk is 94 % full, and a replica does not count as stale while it is resynced. */
+START_TEST(a_nearly_full_node_takes_back_its_place_also_from_a_master_that_started_later)
+{
+    begin();
+    add_nodes("abc", LARGE);
+    create_chains(3);
+    set("rebalance", 0);
+    add_nodes("d", 100);
+    world_kill(&world, 3);
+    run(2);
+    start_from_a_snapshot();
+    for (uint32_t node = 1; node <= 3; node++)
+        world_node(&world, node)->profile.capacity = LARGE / 2;
+    for (uint32_t i = 0; i < CHAINS; i++)
+        disks[3].stored[i] = sizes[i] = 19500;
+    disks[3].stored[CHAINS - 1] -= 10000;
+    world_restart(&world, 3);
+    ck_assert_uint_eq(run(20), CHAINS);
+    ck_assert_uint_eq(held_by(3), CHAINS);
+    world_release(&world);
+}
+END_TEST
+
+START_TEST(a_replaced_disk_is_refilled_also_by_a_master_that_started_later)
+{
+    begin();
+    add_nodes("abc", 25000);
+    create_chains(3);
+    world_kill(&world, 3);
+    run(15);
+    start_from_a_snapshot();
+    world_node(&world, 3)->disk.bytes[1]++;
+    memset(world_node(&world, 3)->epochs, 0, sizeof world_node(&world, 3)->epochs);
+    world_restart(&world, 3);
+    run(30);
+    ck_assert_uint_eq(held_by(3), CHAINS);
+    world_release(&world);
+}
+END_TEST
+
 START_TEST(a_host_that_returns_after_the_repair_gets_the_chains_that_it_stores)
 {
     begin();
@@ -576,6 +627,8 @@ SUITE_MAIN("cm_placement", rebalancing_follows_a_drain,
            two_hosts_do_not_fill_up_to_replace_the_third,
            a_cluster_that_is_nearly_full_is_not_filled_by_repairs,
            a_node_takes_back_its_place_in_a_cluster_that_is_nearly_full,
+           a_nearly_full_node_takes_back_its_place_also_from_a_master_that_started_later,
+           a_replaced_disk_is_refilled_also_by_a_master_that_started_later,
            a_host_that_returns_after_the_repair_gets_the_chains_that_it_stores,
            a_repair_leaves_a_filling_disk_for_one_that_is_large_enough,
            the_first_placement_respects_hosts_and_capacities,
