@@ -28,9 +28,12 @@ enum cm_map_origin cm_timeline_check(struct cm_core *core, const struct wire_hea
     /* A node of an older release tells only the version. */
     uint64_t version = beat->newest_map != 0 ? beat->newest_map : beat->stored_map;
     enum cm_map_origin origin = cm_map_origin(core->state, version, beat->term_id);
-    if (origin == CM_MAP_PASSES)
+    /* After a silence the time stays, so that the next command takes a new id. */
+    uint64_t heard_us = core->timeline.heard_us;
+    bool was_silent = heard_us != 0 && core->now_us > heard_us + core->options.silence_us / 2;
+    if (origin == CM_MAP_PASSES && !was_silent)
         core->timeline.heard_us = core->now_us;
-    else if (origin != CM_MAP_FOREIGN)
+    if (origin == CM_MAP_AHEAD || origin == CM_MAP_FORKED)
         propose_record(core, beat->node);
     return origin;
 }

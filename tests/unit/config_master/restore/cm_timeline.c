@@ -170,6 +170,21 @@ START_TEST(a_leader_that_hears_no_node_takes_a_new_id)
 }
 END_TEST
 
+/* The first node that rolled-back masters hear may be one that cannot tell. */
+START_TEST(a_silence_without_a_command_ends_the_id_too)
+{
+    begin();
+    uint64_t id = maps[1].term_id;
+    uint64_t index = world.index;
+    world.now_us += world.options.silence_us * 3 / 4;
+    world_beat(&world, world_node(&world, 1));
+    ck_assert_uint_eq(world.index, index);
+    change_map();
+    ck_assert_uint_ne(maps[1].term_id, id);
+    world_release(&world);
+}
+END_TEST
+
 START_TEST(a_deposed_leader_and_a_follower_raise_no_alarm)
 {
     begin();
@@ -366,6 +381,7 @@ SUITE_MAIN("cm_timeline", a_restore_undoes_what_rolled_back_masters_did,
            masters_stop_also_for_nodes_that_cannot_tell_and_stay_stopped,
            masters_that_have_passed_the_nodes_version_are_found_out,
            a_map_without_an_id_is_judged_by_its_version, a_leader_that_hears_no_node_takes_a_new_id,
+           a_silence_without_a_command_ends_the_id_too,
            a_deposed_leader_and_a_follower_raise_no_alarm,
            a_node_that_was_away_for_more_terms_than_are_remembered_passes,
            an_operator_overrules_a_node_that_is_wrong,
