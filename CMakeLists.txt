@@ -38,12 +38,6 @@ if(CATENA_SANITIZE)
   add_compile_options(-fsanitize=${CATENA_SANITIZE} -fno-sanitize-recover=all -g1) # reports need lines only
   add_compile_definitions(CATENA_SANITIZED) # tests that take long by their number of seeds take fewer
   add_link_options(-fsanitize=${CATENA_SANITIZE})
-  # Two hundred programs with a sanitizer's runtime in each: gold takes half of the time.
-  include(CheckLinkerFlag)
-  check_linker_flag(C -fuse-ld=gold CATENA_HAS_GOLD)
-  if(CATENA_HAS_GOLD)
-    add_link_options(-fuse-ld=gold)
-  endif()
 endif()
 
 find_package(Threads REQUIRED)
@@ -83,7 +77,7 @@ function(catena_unit_test path)
   add_executable(${name} ${path}.c ${ARG_SOURCES})
   target_link_libraries(${name} PRIVATE ${ARG_LIBS} PkgConfig::CHECK)
   # A test's own file is run for milliseconds: optimizing it takes the compiler longer than it saves.
-  target_compile_options(${name} PRIVATE $<$<NOT:$<CONFIG:Debug>>:-O1>)
+  target_compile_options(${name} PRIVATE -O0)
   if(CATENA_PLANTED)
     # Selects what CATENA_PLANTED_BUG names, before main.
     target_sources(${name} PRIVATE ${CMAKE_SOURCE_DIR}/tests/lib/planted_env.c)
