@@ -122,7 +122,8 @@
     X(R38_OLD_SUM_BELIEVED, "R38", "chain", "a replica checksum that was stored at another position is used") \
     X(R43_STALL_IGNORED, "R43", "master", "a replica whose disk has stalled stays in its chains") \
     X(R43_SHARED_DISK_IGNORED, "R43", "master", "a stalled replica is removed although no other disk has stored anything") \
-    X(R44_DELETED_TOO_EARLY, "R44", "master", "a stale replica is deleted while its chain lacks a replica") \
+    X(R44_NOT_FLAGGED, "R44", "chain", "a stale replica counts as complete while it is being deleted") \
+    X(R146_SHORT_CHAIN_IGNORED, "R146", "master", "a stale replica is deleted while its chain lacks a replica") \
     X(R47_OLD_MASTERS_OBEYED, "R47", "chain", "a node obeys masters of a lower cluster generation") \
     X(R48_EPOCH_NOT_STORED, "R48", "chain", "a tail commits in an epoch whose configuration is not on its disk") \
     X(R53_CHUNKS_SHARED, "R53", "chain", "replacing a key's record releases the chunks of its version") \

@@ -90,6 +90,8 @@ uint64_t cn_old_copy_due_us(const struct cn_core *core)
 static void mark(struct cn_core *core, struct cn_chain *chain)
 {
     core->old_copy.is_marked = true;
+    if (PLANTED(R44_NOT_FLAGGED))
+        return;
     chain->is_complete = false;
     chain->is_syncing = true;
     chain->trust.is_resumable = false;

@@ -69,7 +69,7 @@ static struct successors of_chain(const struct cm_core *core, uint32_t number)
     weigh(&state, alive == 0, CM_NEED_REPAIR);
     weigh(&state,
           (alive < row->members_count || alive < row->replicas || alive < core->state->replicas) &&
-              !PLANTED(R44_DELETED_TOO_EARLY),
+              !PLANTED(R146_SHORT_CHAIN_IGNORED),
           CM_NEED_SUCCESSORS);
     /* Its next epoch is near. */
     uint32_t target = 0;
