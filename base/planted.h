@@ -238,6 +238,7 @@
     X(D47_NEXT_NOT_SHOWN, "D47", "chain", "the version below a removed one is not found")          \
     X(D47_LIST_WITHOUT_NULL, "D47", "chain", "a listing leaves a key's null version out")                \
     X(R117_QUEUE_IS_SILENCE, "R117", "chain", "a neighbour behind a moving queue is reported as silent") \
+    X(R163_PUBLISHED_RELEASED, "R163", "chain", "an orphaned part takes its object's chunks along")\
     X(R143_LOG_IGNORED, "R143", "chain", "a donor's record is restored although a later entry has changed it") \
     X(R144_LOSS_FORGOTTEN, "R144", "chain", "the records of a lost range count as absent")         \
     X(R145_VALUE_REPLACED, "R145", "chain", "a placeholder replaces a value that the joining replica has") \

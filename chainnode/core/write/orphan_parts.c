@@ -30,7 +30,8 @@ static struct buf *published_parts(struct cn_core *core, const struct cn_chain *
     size_t used = 0;
     for (uint32_t number = 1; number <= parts->highest; number++) {
         const struct cn_part *part = parts->items[number];
-        if (part != NULL && !id128_is_none(part->part.upload) &&
+        if (part != NULL && !PLANTED(R163_PUBLISHED_RELEASED) &&
+            !id128_is_none(part->part.upload) &&
             cn_upload_may_be_published(core, chain, name->bucket, name->key, part->part.upload))
             used += wire_part_encode(&part->part, manifest->data + used);
     }
