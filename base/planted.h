@@ -175,6 +175,8 @@
     X(R56_UNDECIDED_TOLD, "R56", "chain", "a change is told before it is committed") \
     X(R56_GAP_PASSED, "R56", "chain", "a watcher goes on behind changes that were dropped") \
     X(R158_RESTART_IGNORED, "R158", "chain", "a watcher goes on behind changes that a restart lost") \
+    X(R159_HALF_NOT_MENDED, "R159", "chain", "a restart from half a replica leaves versions without their objects") \
+    X(R160_TORN_IN_SILENCE, "R160", "chain", "a restart of another chain tears a transaction without an alarm") \
     X(R56_HALF_WITHOUT, "R56", "chain", "the half of a chain gets no history of the other half's keys") \
     X(R57_FENCE_IGNORED, "R57", "chain", "an update with the token of a former holder is taken") \
     X(R57_LEASE_NOT_ANEW, "R57", "chain", "a new head ends the leases that it finds") \

@@ -232,7 +232,8 @@ static void become_member(struct cn_core *core, struct cn_chain *chain, enum cn_
         cn_waiters_refuse(core, chain);
     bool gives_up = restarts && cn_lacks_records(chain);
     /* Half a replica knows of no gap, but its records need not agree with each other (R159). */
-    if ((gives_up && !PLANTED(R64_LOSS_NOT_GIVEN_UP)) || (restarts && is_partial && !is_recovered))
+    if ((gives_up && !PLANTED(R64_LOSS_NOT_GIVEN_UP)) ||
+        (restarts && is_partial && !is_recovered && !PLANTED(R159_HALF_NOT_MENDED)))
         cn_lost_records_accept(core, chain);
     if (chain->txns.state != CN_TXNS_COMPLETE)
         cn_txns_load(core, chain);
