@@ -12,7 +12,7 @@ excuses=tests/planted/unplanted.txt
 rules=$(grep -oE '\*\*R[0-9]+\*\*' docs/protocol.md | tr -d '*')
 planted=$(sed -nE 's/^ *X\(\w+, "([^"]*)".*/\1/p' base/planted.h | grep -owE 'R[0-9]+')
 excused=$(cut -d " " -f 1 $excuses)
-names=$(sed -nE 's/^ *X\((\w+), ".*/\1/p' base/planted.h)
+bugs=$(sed -nE 's/^ *X\((\w+), ".*/\1/p' base/planted.h)
 used=$(sources '*.c' '*.h' | grep -v '^tests/' | xargs grep -ohE 'PLANTED\(\w+\)')
 
 for rule in $rules; do
@@ -27,7 +27,7 @@ while read -r rule test reason; do
     [[ -f $test && -n $reason ]] || complain "$excuses: $rule needs the file of its test, and a reason"
 done <$excuses
 
-for name in $names; do
+for name in $bugs; do
     [[ $used == *"PLANTED($name)"* ]] || complain "base/planted.h: no code asks PLANTED($name)"
 done
 exit $bad
