@@ -25,7 +25,6 @@
 #include "tools/gateway/response/respond.h"
 #include "tools/gateway/response/slow.h"
 #include "tools/gateway/state/audit.h"
-#include "tools/gateway/state/key_tables.h"
 #include "tools/gateway/state/log.h"
 #include "tools/gateway/state/op.h"
 #include "tools/gateway/text/encode.h"
@@ -62,13 +61,9 @@ static enum s3_error check_gateway(struct s3 *s3, const char **ret_detail)
 /* R155. Buckets are closed by their own terms, which also cover the operations of a manifest. */
 static bool is_closed(const struct s3 *s3)
 {
-    if (!gw_operation_has(s3->route.operation, GW_NEEDS_NO_BUCKET) ||
-        gw_operation_has(s3->route.operation, GW_HAS_MANIFEST))
-        return false;
-    struct gw_key_table *table = gateway_keys_take(s3->gateway, GW_KEYS_OF_MASTERS);
-    bool has_flag = gw_keys_find(table->keys, PAUSED_S3_ID) != NULL;
-    gateway_keys_drop(table);
-    return has_flag;
+    return gw_operation_has(s3->route.operation, GW_NEEDS_NO_BUCKET) &&
+           !gw_operation_has(s3->route.operation, GW_HAS_MANIFEST) &&
+           atomic_load(&s3->gateway->is_closed);
 }
 
 /* Only callers with rights learn what is implemented. */

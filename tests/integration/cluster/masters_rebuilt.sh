@@ -196,6 +196,8 @@ cmp "$work/copy/identity" "$work/master-1/before-rebuild-1/identity" || complain
 check_data
 has_value large later/object
 is_closed FILE later/object
+is_closed FILE '' # although the paused keys reach no gateway
+is_closed FILE another -X PUT
 must admin restore-confirm
 shows '^    APP$'
 shows shop/secret

@@ -96,6 +96,7 @@ struct gateway {
     struct gw_key_uses *key_uses;
     struct key_ring *ring; /* to encrypt with; NULL: none. With keys_mutex */
     atomic_bool may_seal;  /* the cluster keeps encrypted objects from programs of before */
+    atomic_bool is_closed; /* the masters have the key PAUSED_S3_ID (R155) */
     atomic_uint_fast64_t keys_asked_us; /* when the masters last said that they are current */
     struct gw_bucket_table *buckets;
     struct gw_bucket_configs *bucket_configs;

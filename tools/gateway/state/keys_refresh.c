@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "base/paused.h"
 #include "base/system/clock.h"
 #include "tools/gateway/state/key_tables.h"
 #include "tools/gateway/state/ticker.h"
@@ -42,6 +43,7 @@ static void install(struct gw_keys_refresh *refresh, const struct catena_key_cha
                                              : gw_keys_changed(previous->keys, table);
     text_append(&detail, "version=%llu keys=%zu", (unsigned long long)table->version,
                 gw_keys_count(keys));
+    atomic_store(&refresh->gateway->is_closed, gw_keys_find(keys, PAUSED_S3_ID) != NULL);
     gateway_keys_replace(refresh->gateway, GW_KEYS_OF_MASTERS, keys);
     gateway_keys_drop(previous);
     if (table->version != refresh->version)
@@ -76,14 +78,26 @@ static enum catena_status fetch(struct gw_keys_refresh *refresh, struct catena_k
     return status;
 }
 
+/* R155. Masters whose keys are paused refuse the table, but the keys of a file still work. */
+static void ask_if_closed(struct gateway *gateway)
+{
+    struct catena_key_table flag = {0};
+    if (catena_key_table_get_one(gateway->client, PAUSED_S3_ID, &flag) == CATENA_OK)
+        atomic_store(&gateway->is_closed, flag.count > 0);
+    catena_key_table_release(&flag);
+}
+
 static void ask(void *context)
 {
     struct gw_keys_refresh *refresh = context;
     struct gateway *gateway = refresh->gateway;
     struct catena_key_changes changes = {0};
     uint64_t asked_us = clock_monotonic_us(); /* the answer is at least as new as the question */
-    if (fetch(refresh, &changes) != CATENA_OK) {
+    enum catena_status status = fetch(refresh, &changes);
+    if (status != CATENA_OK) {
         note_failure(refresh);
+        if (status == CATENA_INVALID)
+            ask_if_closed(gateway);
         return;
     }
     if (changes.is_whole || changes.table.count > 0)
