@@ -201,7 +201,7 @@ static void become_member(struct cn_core *core, struct cn_chain *chain, enum cn_
         become_nothing(core, chain);
         return;
     }
-    bool restarts = role == CN_ROLE_SINGLE && cn_is_new_to_restart(chain);
+    bool restarts = role == CN_ROLE_SINGLE && cn_is_new_to_restart(core, chain);
     bool is_partial = chain->role == CN_ROLE_NONE && chain->is_on_disk &&
                       (!chain->is_complete || chain->is_syncing);
     bool is_recovered = is_partial && chain->content.is_loss_accepted;
@@ -268,7 +268,7 @@ void cn_enter_epoch(struct cn_core *core, struct cn_chain *chain)
      * epoch it may have missed. Older feature levels do not record that in the row. */
     if (before == CN_ROLE_JOINER && role == CN_ROLE_SINGLE &&
         chain->target.state != CN_TARGET_DONE &&
-        (cn_is_new_to_restart(chain) || core->features < FEATURES_RESCUE))
+        (cn_is_new_to_restart(core, chain) || core->features < FEATURES_RESCUE))
         become_nothing(core, chain);
     chain->is_held_back = role != CN_ROLE_NONE && cn_role_must_wait(core, chain, role);
     if (chain->is_held_back)

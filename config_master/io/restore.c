@@ -238,6 +238,22 @@ static void tell_result(const struct cm_restore *restore, const struct backup *b
         tell_bucket(state->buckets[i]);
 }
 
+static void tell_uncertain(const struct cm_state *state)
+{
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < state->chain_count; i++) {
+        const struct plan_row *row = &state->chains[i].active;
+        count +=
+            row->restarts_count > 0 && row->restarts[row->restarts_count - 1].epoch == row->epoch;
+    }
+    if (count > 0)
+        log_warning("restore_without",
+                    "chains=%u text=\"these chains lack whatever the given-up nodes have written "
+                    "without the others. If one of those returns, it sets such objects aside: see "
+                    "catena admin set-aside\"",
+                    count);
+}
+
 static void tell_rebuilt(const struct cm_restore *restore, bool has_former)
 {
     const struct cm_state *state = cm_restore_result(restore);
@@ -323,6 +339,8 @@ enum err restore_run(const struct master_settings *settings, const struct identi
         err = wait_for_nodes(&work, stop_asked, ret_text, text_size);
     if (err == ERR_OK) {
         *ret_state = cm_restore_state(work.restore, made_ms(backup), ret_index);
+        if (*ret_state != NULL)
+            tell_uncertain(cm_restore_result(work.restore));
         if (*ret_state != NULL && settings->rebuild) {
             tell_rebuilt(work.restore, backup->state.length > 0);
         } else if (*ret_state != NULL) {

@@ -112,9 +112,10 @@ bool cn_row_has_live_member(const struct cn_core *core, const struct cn_row *row
 /* ---- restarts ---- */
 
 /* The position speaks for a copy whose lineage record is lost. */
-bool cn_is_new_to_restart(const struct cn_chain *chain)
+bool cn_is_new_to_restart(const struct cn_core *core, const struct cn_chain *chain)
 {
-    return cn_restart_epoch(chain) > chain->lineage.restart_epoch &&
+    bool is_by_restore = core->founding != 0 && cn_restart_epoch(chain) == core->founding + 1;
+    return !is_by_restore && cn_restart_epoch(chain) > chain->lineage.restart_epoch &&
            cn_is_restarted_since(chain, chain->applied);
 }
 

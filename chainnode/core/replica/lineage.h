@@ -26,8 +26,9 @@ bool cn_row_counts_on_me(const struct cn_core *core, const struct cn_row *row);
 /* Another node that the masters call alive is a member. */
 bool cn_row_has_live_member(const struct cn_core *core, const struct cn_row *row);
 /* The copy here has had no role since the chain's newest restart. If the row makes it the only
- * member, the chain restarts from it, whether or not the node has seen the restart's own epoch. */
-bool cn_is_new_to_restart(const struct cn_chain *chain);
+ * member, the chain restarts from it, whether or not the node has seen the restart's own epoch.
+ * A restart that a restore has recorded does not count: nobody has given anything up (R164). */
+bool cn_is_new_to_restart(const struct cn_core *core, const struct cn_chain *chain);
 
 /* Whether the copy may have updates that restarts of its chain lost. *ret_restart: the epoch of the
  * newest of these restarts, and the lowest of their positions. */

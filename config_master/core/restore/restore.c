@@ -10,6 +10,7 @@
 #include "config_master/core/restore/restore_groups.h"
 #include "config_master/core/restore/restore_rebuild.h"
 #include "config_master/core/restore/restore_snapshots.h"
+#include "config_master/core/restore/restore_without.h"
 #include "config_master/core/state/deletions.h"
 #include "config_master/core/state/restore_pause.h"
 #include "config_master/core/state/rollback.h"
@@ -58,8 +59,7 @@ struct cm_restore {
     struct uuid cluster;
     struct cm_state *state;  /* of the backup, then the founding one */
     struct cm_state *former; /* of a rebuild, perhaps blank; NULL: there is a backup */
-    uint32_t without[BOUND_NODES];
-    uint32_t without_count;
+    struct cm_without without;
     uint64_t claim; /* 0: gathering */
     uint64_t jitter;
     struct prng prng;
@@ -95,9 +95,7 @@ static struct cm_restore *restore_new(struct cm_state *known, const uint32_t *wi
     restore->cluster = known->cluster;
     restore->state = known;
     restore->jitter = prng_below(&restore->prng, JITTER);
-    if (without_count > 0)
-        memcpy(restore->without, without, without_count * sizeof *without);
-    restore->without_count = without_count;
+    cm_without_init(&restore->without, without, without_count);
     restore->rows = mem_calloc(BOUND_CHAINS, sizeof *restore->rows);
     restore->splits = mem_calloc(BOUND_CHAINS, 1);
     restore->is_wanted_stale = true;
@@ -141,6 +139,7 @@ void cm_restore_free(struct cm_restore *restore)
         mem_free(witness);
     }
     map_release(&restore->witnesses);
+    cm_without_release(&restore->without);
     told_release(&restore->newest);
     cm_state_free(restore->state);
     cm_state_free(restore->former);
@@ -219,6 +218,7 @@ void cm_restore_beat(struct cm_restore *restore, const struct wire_heartbeat *be
     if (witness == NULL)
         return;
     note_beat(witness, beat, now_us);
+    ret_reply->want_full_report = cm_without_heard(&restore->without, beat);
     bool is_old = witness->asked_us == 0 || now_us >= witness->asked_us + ASK_AGAIN_US;
     /* After a claim only what it tells as one that remembers it. */
     if (has_told(restore, witness) || beat->founding < restore->claim || witness->has_no_map ||
@@ -241,14 +241,6 @@ static void take_rows(struct cm_restore *restore, const struct wire_config *conf
     }
 }
 
-static bool is_given_up(const struct cm_restore *restore, uint32_t node)
-{
-    for (uint32_t i = 0; i < restore->without_count; i++)
-        if (restore->without[i] == node)
-            return true;
-    return false;
-}
-
 /* R153: rolled-back masters may have given this node a higher version than the cluster ever had.
  * Returns the node that has shown them up, whose map counts instead; 0 if there is none. */
 static uint32_t overruled_by(const struct cm_restore *restore, uint32_t node,
@@ -258,7 +250,7 @@ static uint32_t overruled_by(const struct cm_restore *restore, uint32_t node,
     if (!cm_summary_read(map->summary, &summary) || PLANTED(R153_HIGHEST_RESTORED))
         return 0;
     uint32_t other = cm_summary_witness(&summary, map->version);
-    return other == node || is_given_up(restore, other) ? 0 : other;
+    return other == node || cm_without_has(&restore->without, other) ? 0 : other;
 }
 
 static void take_map(struct cm_restore *restore, const struct witness *witness, struct told *told)
@@ -337,7 +329,7 @@ static const struct plan_row *newest_row(const struct cm_restore *restore, uint3
 static void want(struct cm_restore *restore, uint32_t node)
 {
     if (node == 0 || restore->wanted_count == 2 * BOUND_NODES ||
-        map_get(&restore->is_wanted, node) != NULL || is_given_up(restore, node))
+        map_get(&restore->is_wanted, node) != NULL || cm_without_has(&restore->without, node))
         return;
     restore->wanted[restore->wanted_count++] = node;
     (void)map_put(&restore->is_wanted, node, restore);
@@ -764,6 +756,7 @@ struct buf *cm_restore_state(struct cm_restore *restore, uint64_t made_ms, uint6
     if (restore->former != NULL)
         cm_rebuild_adopt(state, restore->former, &restore->prng, made_ms, index);
     cm_evidence_apply(&restore->evidence, &restore->newest.pages[0].u.config, made_ms, state);
+    cm_without_restart(&restore->without, restore->rows, state);
     cm_deletions_begin(state, known_version + 1);
     cm_restore_group_epochs(state, index);
     cm_restore_snapshot_gap(state, known_version, index);

@@ -207,5 +207,22 @@ healthy
 expect 200 gateway OWNER later/object
 expect 403 gateway OWNER shop/secret
 expect 403 gateway APP shop/open
+
+say "nodes that were given up return with writes that the others have missed"
+stop node-1
+must put "$work/large" shop/secret
+must put "$work/small" shop/missed
+for process in master-1 node-2 node-3; do stop "$process"; done
+mv "$work/master-1" "$work/lost-again"
+launch_master --rebuild --cluster "$cluster_uuid" --without 2,3
+start_node 1
+logs master-1 restore_without
+has_value small shop/secret
+for id in 2 3; do start_node "$id"; done
+until_true 60 "the nodes are back" status_is 'all(.chains[]; .members | length == 3) and (.alarms | test("set aside"))'
+must admin recover
+check_data
+has_value small shop-recovered/missed
+has_value large shop-recovered/secret
 all_alive
 say "done"

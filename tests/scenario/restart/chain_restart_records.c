@@ -136,7 +136,7 @@ START_TEST(no_snapshot_is_cut_before_the_records_agree)
 }
 END_TEST
 
-START_TEST(a_node_that_misses_the_epoch_of_its_restart_gives_up_its_lost_records)
+static void lose_a_record_of_the_only_replica(void)
 {
     put_many(4, "1");
     world_crash(world, 2, SIZE_MAX);
@@ -151,11 +151,33 @@ START_TEST(a_node_that_misses_the_epoch_of_its_restart_gives_up_its_lost_records
     kv_batch_free(batch);
     world_scrub(world, 1, 0);
     world_advance(world, REPAIR_US);
+}
+
+START_TEST(a_node_that_misses_the_epoch_of_its_restart_gives_up_its_lost_records)
+{
+    lose_a_record_of_the_only_replica();
     order_restart(0, 1);
     world_row_push(world, 0, "1", 3);
     world_advance(world, REPAIR_US);
     assert_shows(key_of(1), NULL);
     ck_assert(world->rows[0].is_synced);
+}
+END_TEST
+
+/* R164. */
+START_TEST(a_restart_that_a_restore_has_recorded_gives_up_nothing)
+{
+    lose_a_record_of_the_only_replica();
+    const struct wire_message reply = {.type = WIRE_BEAT_REPLY,
+                                       .u.beat_reply = {.incarnation = world->nodes[1].incarnation,
+                                                        .founding = world->rows[0].epoch}};
+    world_event(world, 1, &(struct cn_event){.kind = CN_EVENT_RECEIVE_MASTER, .message = &reply});
+    order_restart(0, 1);
+    world_row_push(world, 0, "1", 0);
+    world_advance(world, REPAIR_US);
+    ck_assert_uint_eq(world_view(world, 1, 0).epoch, world->rows[0].epoch);
+    ck_assert(!has_alarm("LOSS_ACCEPTED"));
+    ck_assert_uint_ne(world->nodes[1].flags[0] & WIRE_REPORT_ROTTEN, 0);
 }
 END_TEST
 
@@ -298,6 +320,7 @@ int main(void)
         many_lone_records_cost_no_more_verifications_than_a_few,
         no_snapshot_is_cut_before_the_records_agree,
         a_node_that_misses_the_epoch_of_its_restart_gives_up_its_lost_records,
+        a_restart_that_a_restore_has_recorded_gives_up_nothing,
         a_snapshot_whose_position_the_new_history_uses_again_stays_damaged,
         a_restart_from_an_empty_node_damages_all_earlier_snapshots,
         a_replica_that_lacks_chunks_reports_the_snapshots_that_its_restart_ruined,

@@ -86,9 +86,15 @@ static void begin(const struct buf *former, uint32_t without)
 
 static void beat(uint32_t id)
 {
-    const struct wire_heartbeat heartbeat = old_cluster_heartbeat(&old, id, foundings[id]);
+    static bool is_report_wanted[OLD_NODES + 1];
+    const struct wire_chain_report report = {.chain = 0, .applied = {1, 100 - id}};
+    struct wire_heartbeat heartbeat = old_cluster_heartbeat(&old, id, foundings[id]);
     struct wire_beat_reply reply;
+    heartbeat.full_report = is_report_wanted[id];
+    heartbeat.chains = &report;
+    heartbeat.chains_count = is_report_wanted[id];
     cm_restore_beat(restore, &heartbeat, now_us, &reply);
+    is_report_wanted[id] = reply.want_full_report;
     foundings[id] = reply.founding;
     if (reply.want_map)
         cm_restore_page(restore, id, &old.map);
@@ -264,6 +270,38 @@ START_TEST(a_missing_node_is_named_and_given_up_only_on_an_order)
 }
 END_TEST
 
+/* R164. The nodes report chain 0 only, and node 2 is further behind than node 1. */
+START_TEST(a_chain_that_names_a_given_up_node_is_restarted_where_the_others_are)
+{
+    set_up();
+    store_map_and_summary();
+    gone = 1u << 3;
+    begin(NULL, 3);
+    const struct cm_state *state = finish();
+    for (uint32_t i = 0; i < OLD_CHAINS; i++) {
+        const struct plan_row *row = &state->chains[i].active;
+        ck_assert_uint_eq(row->restarts_count, 1);
+        ck_assert_uint_eq(row->restarts[0].epoch, state->founding + 1);
+        ck_assert_uint_eq(row->restarts[0].position.epoch,
+                          i == 0 ? 1 : before()->chains[i].active.epoch);
+        ck_assert_uint_eq(row->restarts[0].position.lsn, i == 0 ? 98 : INT64_MAX);
+    }
+    tear_down();
+}
+END_TEST
+
+START_TEST(a_chain_whose_replicas_are_all_there_is_not_restarted)
+{
+    set_up();
+    store_map_and_summary();
+    begin(NULL, OLD_NODES + 1);
+    const struct cm_state *state = finish();
+    for (uint32_t i = 0; i < OLD_CHAINS; i++)
+        ck_assert_uint_eq(state->chains[i].active.restarts_count, 0);
+    tear_down();
+}
+END_TEST
+
 START_TEST(no_node_and_nodes_of_another_cluster_found_nothing)
 {
     set_up();
@@ -293,4 +331,6 @@ SUITE_MAIN("cm_rebuild", the_nodes_give_chains_buckets_settings_locks_and_revoca
            an_old_state_gives_keys_quotas_and_configuration_and_all_is_paused,
            the_nodes_outrank_an_old_state_with_a_higher_index,
            a_missing_node_is_named_and_given_up_only_on_an_order,
+           a_chain_that_names_a_given_up_node_is_restarted_where_the_others_are,
+           a_chain_whose_replicas_are_all_there_is_not_restarted,
            no_node_and_nodes_of_another_cluster_found_nothing, masters_that_work_are_not_replaced)
