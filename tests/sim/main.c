@@ -44,6 +44,9 @@ struct outcome {
     uint64_t steps;
     uint64_t quiet_after_us;
     uint64_t stripes;
+    uint32_t restarts;
+    uint64_t operations;
+    uint64_t operations_judged;
     struct workload_counts counts;
 };
 
@@ -134,9 +137,9 @@ static void settle(struct world *world)
 }
 
 /* Each lost stripe takes a reader a few seconds. */
-static uint64_t reading_us(const struct world *world)
+static uint64_t reading_us(void)
 {
-    return world->may_lack_chunks ? 6 * QUIET_US : QUIET_US;
+    return any_may_lack_chunks() ? 6 * QUIET_US : QUIET_US;
 }
 
 static void await_coding(struct world *world)
@@ -147,7 +150,7 @@ static void await_coding(struct world *world)
             world_fail(world, "coding does not come to rest: %s", text_cstr(&missing));
         coding_drop_unfit_policies(world);
         coding_remove_nodes_again(world);
-        for (uint32_t id = 1; world->has_lost_updates && id <= world->options.nodes; id++)
+        for (uint32_t id = 1; restarts_count() > 0 && id <= world->options.nodes; id++)
             sim_node_mark_recovered(process_find(world, SIM_NODE, id));
         world_run_until(world, world->now_us + CODING_POLL_US);
     }
@@ -164,7 +167,7 @@ static void finish_coding(struct world *world)
         world_fail(world, "coding cannot be switched off");
     await_coding(world);
     archive_read_all();
-    if (!run_until(world, is_idle, reading_us(world)))
+    if (!run_until(world, is_idle, reading_us()))
         world_fail(world, "the decoded archive cannot be read");
 }
 
@@ -199,11 +202,11 @@ static void live(struct world *world, struct outcome *outcome)
         return;
     }
     outcome->quiet_after_us = world->now_us - healed_at;
-    world->may_lack_chunks |= coding_has_outdated_stubs(world);
+    coding_note_outdated_stubs(world);
     if (world->options.hosts)
         hosts_verify(world);
     workload_read_all(world->workload);
-    if (!run_until(world, is_idle, reading_us(world)))
+    if (!run_until(world, is_idle, reading_us()))
         world_fail(world, "the last reads are under way for ever");
     coding_end_grace(world);
     snapshots_delete_all();
@@ -219,6 +222,8 @@ static void live(struct world *world, struct outcome *outcome)
         verify_replicas_equal(world);
     if (!world->failed)
         workload_check(world->workload);
+    if (world->operations_judged == 0)
+        world_fail(world, "no history was judged");
 }
 
 static struct outcome run_world(const struct sim_options *options)
@@ -228,11 +233,15 @@ static struct outcome run_world(const struct sim_options *options)
     world->workload = workload_new(world);
     world->ledger = &ledger;
     agreement_init(world);
+    restarts_init(world);
     events_init(world);
     stripes_init(world);
     live(world, &outcome);
     outcome.stripes = stripes_coded();
     stripes_release();
+    outcome.restarts = restarts_count();
+    outcome.operations = world->operations;
+    outcome.operations_judged = world->operations_judged;
     ledger_world_ends(world);
     agreement_release(world);
     outcome.failed = world->failed;
@@ -244,6 +253,7 @@ static struct outcome run_world(const struct sim_options *options)
     world_free(world);
     workload_free(workload);
     events_release(&coverage);
+    restarts_release();
     return outcome;
 }
 
@@ -351,7 +361,7 @@ static bool report(const struct sim_options *options, const struct outcome *outc
     (void)printf(
         "seed=%llu hash=%016llx nodes=%u chains=%u replicas=%u steps=%llu reads=%llu "
         "lists=%llu abandoned=%llu buckets=%llu acknowledged=%llu refused=%llu unknown=%llu "
-        "failed=%llu stripes=%llu quiet_ms=%llu "
+        "failed=%llu stripes=%llu quiet_ms=%llu restarts=%u judged=%llu/%llu "
         "%s%s\n",
         (unsigned long long)options->seed, (unsigned long long)outcome->trace_hash, options->nodes,
         options->chains, options->replicas, (unsigned long long)outcome->steps,
@@ -360,7 +370,9 @@ static bool report(const struct sim_options *options, const struct outcome *outc
         (unsigned long long)outcome->counts.done, (unsigned long long)outcome->counts.refused,
         (unsigned long long)outcome->counts.unknown, (unsigned long long)outcome->counts.failed,
         (unsigned long long)outcome->stripes, (unsigned long long)(outcome->quiet_after_us / 1000),
-        outcome->failed ? "FAILED: " : "ok", outcome->failed ? outcome->failure : "");
+        outcome->restarts, (unsigned long long)outcome->operations_judged,
+        (unsigned long long)outcome->operations, outcome->failed ? "FAILED: " : "ok",
+        outcome->failed ? outcome->failure : "");
     (void)fflush(stdout);
     return !outcome->failed;
 }

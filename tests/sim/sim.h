@@ -158,9 +158,9 @@ struct world {
 
     uint32_t founding_level;                    /* the feature level of the cluster at first */
     uint32_t features_max[SIM_MASTERS_MAX + 1]; /* of each master, from its next start on */
-    bool has_lost_updates; /* an operator has given up acknowledged ones: chain-restart-from */
-    bool may_lack_chunks;  /* it restarted a chain from half a copy, or from a corrupt one */
-    bool may_have_erased;  /* those updates: a disk was wiped, or the level was too low for R62 */
+    uint64_t stamp;                             /* the last of world_stamp() */
+    uint64_t operations;                        /* in the histories of keys */
+    uint64_t operations_judged; /* those of them that met no restart of their chain */
 
     uint64_t committed_ms;          /* the latest committed time that any master had (R55) */
     uint64_t running_ms;            /* the same of the running time (R128) */
@@ -183,6 +183,8 @@ void world_trace(struct world *world, const char *format, ...)
 void world_trace_core(struct world *world, const char *name, const char *words);
 /* The first failure stops the run. */
 void world_fail(struct world *world, const char *format, ...) __attribute__((format(printf, 2, 3)));
+/* The time, but never the same twice: it orders calls and returns. */
+uint64_t world_stamp(struct world *world);
 uint64_t world_draw(struct world *world, uint64_t low, uint64_t high);
 bool world_once_in(struct world *world, uint64_t of); /* false when of is 0 */
 struct uuid world_uuid(struct world *world);

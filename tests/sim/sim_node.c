@@ -423,6 +423,14 @@ static void node_start(struct sim_process *process)
     tell_space(node);
 }
 
+static void wipe(struct sim_node *node)
+{
+    stripes_note_disk_loss(node->process);
+    disk_wipe(node->disk);
+    archive_note_disk_loss();
+    node->disk_uuid = world_uuid(node->process->world);
+}
+
 static void node_stop(struct sim_process *process)
 {
     struct sim_node *node = process->self;
@@ -444,10 +452,7 @@ static void node_stop(struct sim_process *process)
     node->store_token = node->stored_token = 0;
     disk_crash(node->disk);
     if (node->disk_is_lost) {
-        process->world->may_have_erased = true;
-        stripes_note_disk_loss(process);
-        disk_wipe(node->disk);
-        node->disk_uuid = world_uuid(process->world);
+        wipe(node);
         node->disk_is_lost = false;
     }
     if (process->host_is_down)
@@ -708,10 +713,7 @@ void sim_node_lose_disk(struct sim_process *process)
 {
     struct sim_node *node = process->self;
     PRE(!process->is_up);
-    process->world->may_have_erased = true;
-    stripes_note_disk_loss(process);
-    disk_wipe(node->disk);
-    node->disk_uuid = world_uuid(process->world);
+    wipe(node);
 }
 
 void sim_node_swap_disks(struct sim_process *a, struct sim_process *b)
@@ -774,7 +776,6 @@ void sim_node_mark_recovered(struct sim_process *process)
                                                         .number = copy.number,
                                                         .chain = copy.chain,
                                                         .restart_epoch = copy.restart.epoch}};
-        process->world->may_have_erased = true;
         step(node, &(struct cn_event){
                        .kind = CN_EVENT_RECEIVE_CLIENT, .conn = UINT64_MAX, .message = &order});
         process_wake(process, 1);

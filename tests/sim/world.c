@@ -243,6 +243,12 @@ void world_fail(struct world *world, const char *format, ...)
     world_trace(world, "FAILED %s", text_cstr(&world->failure));
 }
 
+uint64_t world_stamp(struct world *world)
+{
+    world->stamp = world->stamp < world->now_us ? world->now_us : world->stamp + 1;
+    return world->stamp;
+}
+
 uint64_t world_draw(struct world *world, uint64_t low, uint64_t high)
 {
     return prng_between(&world->prng, low, high);

@@ -12,6 +12,7 @@
 #include "config_master/core/state/cm_state.h"
 #include "config_master/core/state/rollback.h"
 #include "config_master/server/server.h"
+#include "tests/sim/check/restarts.h"
 #include "tests/sim/event/events.h"
 #include "tests/sim/sim.h"
 
@@ -83,13 +84,13 @@ void agreement_node(struct sim_process *process)
             continue;
         bool is_member = view.role != CN_ROLE_NONE && view.role != CN_ROLE_JOINER;
         bool *was_syncing = &agreement->was_syncing[process->id][chain];
-        if (*was_syncing && view.role == CN_ROLE_SINGLE && world->has_lost_updates)
-            world->may_lack_chunks = true;
+        if (*was_syncing && view.role == CN_ROLE_SINGLE)
+            restarts_note_lacking_chunks(chain);
         *was_syncing = view.is_syncing;
         if (view.is_syncing || view.committed == 0)
             continue;
         /* A stale copy applies its own undecided entries before it is split or set aside (R62). */
-        if (!is_member && (world->may_split || world->has_lost_updates))
+        if (!is_member && (world->may_split || agreement->restarted[chain] != 0))
             continue;
         if (view.epoch < agreement->restarted[chain])
             continue; /* it holds the history that was given up */
@@ -157,8 +158,8 @@ void agreement_master(struct sim_process *process)
         world_fail(world, "%s declares the masters rolled back, and they are not", process->name);
     if (state->chain_count > world->chain_count)
         world->chain_count = state->chain_count;
-    if (world->has_lost_updates)
-        note_restarts(world->agreement, state);
+    restarts_observe(state);
+    note_restarts(world->agreement, state);
     if (raft_role(server_raft(server)) != RAFT_LEADER ||
         raft_lease_until_us(server_raft(server)) <= process_clock(process))
         return;

@@ -30,6 +30,8 @@ struct told {
 struct watch {
     struct watch *older;
     uint64_t history;
+    uint64_t opened_us;
+    uint64_t closed_us;   /* UINT64_MAX while it is open */
     uint64_t begun_us;    /* it had found the ends of all chains; 0: never */
     uint64_t complete_us; /* it has all that was acknowledged before; 0: it ended early */
     struct origin listed[TOPIC_KEYS];
@@ -76,7 +78,7 @@ static bool has_versions(void)
 
 static void fail(uint32_t key, struct origin version, const char *what)
 {
-    judge_fail(topic_world(), "the change %llu.%llu of k%u %s", (unsigned long long)version.epoch,
+    world_fail(topic_world(), "the change %llu.%llu of k%u %s", (unsigned long long)version.epoch,
                (unsigned long long)version.lsn, key, what);
 }
 
@@ -179,6 +181,7 @@ static void close_watch(void *self)
     }
     cl_feed_free(watcher->feed);
     watcher->feed = NULL;
+    watcher->watch->closed_us = topic_world()->now_us;
     actor_rest(self, open_watch);
 }
 
@@ -205,8 +208,9 @@ static bool take_news(struct watcher *watcher)
             world_trace(world, "watcher: %s", news.text);
         if (news.err != ERR_HISTORY_GONE)
             continue;
-        if (!world->options.short_history && !world->was_ahead[SIM_NODE])
-            judge_fail(world, "a history is gone that was neither old nor long");
+        if (!world->options.short_history && !world->was_ahead[SIM_NODE] &&
+            !any_restarted_since(watcher->watch->opened_us))
+            world_fail(world, "a history is gone that was neither old nor long");
         return false;
     }
     return true;
@@ -243,6 +247,8 @@ static void history_kept(void *self, const struct cl_effect *effect)
     watcher->feed = cl_feed_new(slice_of_text(TOPIC_BUCKET), slice_of_text("k"), &from);
     watcher->watch = topic_alloc(sizeof *watcher->watch);
     watcher->watch->history = bucket->history;
+    watcher->watch->opened_us = topic_world()->now_us;
+    watcher->watch->closed_us = UINT64_MAX;
     watcher->watch->older = all.watches;
     all.watches = watcher->watch;
     look(self);
@@ -285,6 +291,13 @@ static bool fits(const struct update *update, const struct wire_change *change)
            (change->kind != WIRE_CHANGE_PUT || update->size == change->size);
 }
 
+/* Such an update may be lost, run again, or take effect although it has failed. The watch owes all
+ * later ones, or has to end with an error. */
+static bool may_be_given_up(const struct watch *watch, uint32_t key, const struct update *update)
+{
+    return restarted_between(topic_place(topic_key(key)), update->called_us, watch->closed_us);
+}
+
 /* The acknowledged update of that version, else one without an answer that explains no other. */
 static struct update *cause_of(const struct watch *watch, uint32_t key,
                                const struct wire_change *change)
@@ -295,7 +308,8 @@ static struct update *cause_of(const struct watch *watch, uint32_t key,
             return fits(update, change) ? update : NULL;
         /* A transaction need not report the versions of its parts. */
         bool has_no_version = update->outcome == ERR_OUTCOME_UNKNOWN ||
-                              (update->outcome == ERR_OK && origin_is_none(update->version));
+                              (update->outcome == ERR_OK && origin_is_none(update->version)) ||
+                              may_be_given_up(watch, key, update);
         if (has_no_version && update->told_to != watch && fits(update, change))
             unknown = update;
     }
@@ -318,7 +332,8 @@ static bool is_owed(const struct watch *watch, uint32_t key, const struct update
                               is_later(update->version, watch->listed[key]);
     bool is_before_end = update->returned_us < watch->complete_us ||
                          (last != NULL && is_later(last->change.version, update->version));
-    return update->outcome == ERR_OK && is_after_beginning && is_before_end;
+    return update->outcome == ERR_OK && is_after_beginning && is_before_end &&
+           !may_be_given_up(watch, key, update);
 }
 
 static void check_key(const struct watch *watch, uint32_t key)

@@ -1,21 +1,168 @@
 #include "tests/sim/check/check_history.h"
 
-void history_check(struct world *world, const struct history *history,
+#define UNSEEN_VALUE (LINEAR_ANY - 1) /* an older value that no operation of the period names */
+
+/* The time between two restarts, without its bounds. */
+struct period {
+    const struct history *whole;
+    uint64_t lost_us; /* when the restart before it began; 0: it is the first period */
+    uint64_t from_us;
+    uint64_t until_us;
+    struct origin (*version_of)(const void *context, uint32_t value);
+    const void *context;
+};
+
+static bool is_within(const struct period *period, uint64_t call_at, uint64_t return_at)
+{
+    return call_at > period->from_us && return_at < period->until_us;
+}
+
+/* NULL if the history has none, because the put has failed. */
+static const struct linear_op *put_of(const struct period *period, uint32_t value)
+{
+    for (uint32_t i = 0; i < period->whole->count; i++)
+        if (period->whole->ops[i].kind == LINEAR_PUT && period->whole->ops[i].value == value)
+            return &period->whole->ops[i];
+    return NULL;
+}
+
+/* Any other value may have been written on both sides of a restart, with two versions. */
+static bool has_one_version(const struct period *period, uint32_t value)
+{
+    if (period->lost_us == 0 && period->until_us == UINT64_MAX)
+        return true;
+    const struct linear_op *put = put_of(period, value);
+    return put != NULL && is_within(period, put->call_at, put->return_at);
+}
+
+static struct origin version_within(const void *context, uint32_t value)
+{
+    const struct period *period = context;
+    return has_one_version(period, value) ? period->version_of(period->context, value)
+                                          : (struct origin){0};
+}
+
+/* False: the operation says nothing about the period. */
+static bool adapt(const struct period *period, struct linear_op *op)
+{
+    if (is_within(period, op->call_at, op->return_at))
+        return op->outcome != LINEAR_REFUSED || op->condition != WIRE_CONDITION_MATCH ||
+               has_one_version(period, op->match);
+    if (op->kind == LINEAR_READ || op->call_at >= period->until_us ||
+        op->return_at < period->lost_us)
+        return false;
+    op->outcome = LINEAR_UNKNOWN;
+    if (op->call_at <= period->from_us)
+        op->condition = WIRE_CONDITION_NONE; /* it may have held before the restart */
+    return true;
+}
+
+static struct history cut_out(const struct period *period, uint32_t first_value)
+{
+    const struct history *whole = period->whole;
+    struct history part = {0};
+    text_format(part.name, sizeof part.name, "%s", whole->name);
+    if (first_value != 0)
+        history_record(&part,
+                       &(struct linear_op){
+                           .kind = LINEAR_PUT, .value = first_value, .call_at = 1, .return_at = 2});
+    for (uint32_t i = 0; i < whole->count; i++) {
+        struct linear_op op = whole->ops[i];
+        if (adapt(period, &op))
+            history_record(&part, &op);
+    }
+    for (uint32_t i = 0; i < whole->listings_count; i++) {
+        const struct listing *listing = &whole->listings[i];
+        if (is_within(period, listing->call_at, listing->return_at))
+            history_note_listing(&part, &(struct linear_op){.value = listing->is_listed,
+                                                            .call_at = listing->call_at,
+                                                            .return_at = listing->return_at});
+    }
+    return part;
+}
+
+static bool is_good(const struct period *period, uint32_t first_value, struct text *why)
+{
+    struct history part = cut_out(period, first_value);
+    text_clear(why);
+    enum history_verdict verdict = history_judge(&part, version_within, period, why);
+    history_release(&part);
+    return verdict == HISTORY_GOOD;
+}
+
+/* Even a put that has failed may be there: a stale replica applies what was never committed. */
+static bool may_be_first(const struct period *period, uint32_t value)
+{
+    if (value == 0 || value == LINEAR_ANY)
+        return false;
+    const struct linear_op *put = put_of(period, value);
+    return put == NULL || put->return_at < period->lost_us;
+}
+
+/* Tries the older values that the period names, then one that it does not. *ret_seen is the first
+ * of them that was read, or 0. */
+static bool has_good_beginning(const struct period *period, uint32_t *ret_seen, struct text *why)
+{
+    for (uint32_t i = 0; i < period->whole->count; i++) {
+        const struct linear_op *op = &period->whole->ops[i];
+        if (!is_within(period, op->call_at, op->return_at))
+            continue;
+        uint32_t seen = op->kind == LINEAR_READ ? op->value : op->current;
+        if (may_be_first(period, seen)) {
+            *ret_seen = seen;
+            return is_good(period, seen, why);
+        }
+        if (op->condition == WIRE_CONDITION_MATCH && may_be_first(period, op->match) &&
+            is_good(period, op->match, why))
+            return true;
+    }
+    return is_good(period, UNSEEN_VALUE, why);
+}
+
+static void fail(struct world *world, const struct period *period, uint32_t first_value)
+{
+    struct history part = cut_out(period, first_value);
+    struct text text;
+    text_init(&text);
+    for (uint32_t i = 0; i < part.count; i++) {
+        text_clear(&text);
+        history_describe(&part, i, &text);
+        world_trace(world, "%s", text_cstr(&text));
+    }
+    (void)is_good(period, first_value, &text);
+    world_fail(world, "%s%s", text_cstr(&text),
+               period->lost_us == 0 ? "" : ", after a restart of its chain");
+    text_release(&text);
+    history_release(&part);
+}
+
+static void check_period(struct world *world, const struct period *period)
+{
+    struct text why;
+    text_init(&why);
+    uint32_t seen = 0;
+    if (!is_good(period, 0, &why) &&
+        (period->lost_us == 0 || !has_good_beginning(period, &seen, &why)))
+        fail(world, period, seen);
+    text_release(&why);
+    for (uint32_t i = 0; i < period->whole->count; i++)
+        world->operations_judged +=
+            is_within(period, period->whole->ops[i].call_at, period->whole->ops[i].return_at);
+}
+
+void history_check(struct world *world, struct place place, const struct history *history,
                    struct origin (*version_of)(const void *context, uint32_t value),
                    const void *context)
 {
-    struct text text;
-    text_init(&text);
-    if (history_judge(history, version_of, context, &text) != HISTORY_GOOD) {
-        struct text line;
-        text_init(&line);
-        for (uint32_t i = 0; i < history->count; i++) {
-            text_clear(&line);
-            history_describe(history, i, &line);
-            world_trace(world, "%s", text_cstr(&line));
-        }
-        text_release(&line);
-        world_fail(world, "%s", text_cstr(&text));
+    struct period period = {.whole = history, .version_of = version_of, .context = context};
+    uint32_t cursor = 0;
+    for (const struct restart *restart; (restart = restarts_next(place, &cursor)) != NULL;) {
+        period.until_us = restart->from_us;
+        check_period(world, &period);
+        period.lost_us = restart->from_us;
+        period.from_us = restart->until_us;
     }
-    text_release(&text);
+    period.until_us = UINT64_MAX;
+    check_period(world, &period);
+    world->operations += history->count;
 }

@@ -10,6 +10,7 @@
 #include "placement/placement.h"
 #include "tests/lib/chunk_census.h"
 #include "tests/lib/content_check.h"
+#include "tests/sim/check/restarts.h"
 #include "tests/sim/sim.h"
 
 /* Compares all rows of one chain in one family. */
@@ -124,7 +125,7 @@ static void count_rows(struct world *world, const struct cm_state *state,
         kv_memory_interface(disk_store(sim_node_disk(process_find(world, SIM_NODE, node))));
     struct text fault;
     text_init(&fault);
-    if (!world->may_lack_chunks && !chunk_census(&store, row->chain, &fault))
+    if (!chain_may_lack_chunks(row->chain) && !chunk_census(&store, row->chain, &fault))
         world_fail(world, "chain %u, node %u: %s", row->chain, node, text_cstr(&fault));
     else if (!content_check(&store, &state->cluster, row->chain, &fault))
         world_fail(world, "chain %u, node %u: %s", row->chain, node, text_cstr(&fault));
@@ -143,7 +144,7 @@ void verify_replicas_equal(struct world *world)
         const struct plan_row *row = &state->chains[c].active;
         for (uint32_t i = 1; i < row->members_count; i++) {
             for (uint32_t f = 0; f < ARRAY_COUNT(families) && !world->failed; f++)
-                if (families[f] != CN_FAMILY_CHUNKS || !world->may_lack_chunks)
+                if (families[f] != CN_FAMILY_CHUNKS || !chain_may_lack_chunks(row->chain))
                     compare_family(world, row, i, families[f]);
         }
         for (uint32_t i = 0; i < row->members_count && !world->failed; i++)

@@ -141,7 +141,8 @@ static void follow_item(const struct view *views, const struct view *start,
     const struct view *first_without = NULL;
     const struct view *last_with = start;
     for (const struct view *view = views; view != NULL; view = view->next) {
-        if (view->from_us < start->until_us) {
+        if (view->from_us < start->until_us ||
+            restarted_between(place_of(view->name, item->key), start->from_us, view->until_us)) {
             continue;
         }
         const struct wire_list_item *later = find_place(view, item);

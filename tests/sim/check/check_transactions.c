@@ -12,7 +12,8 @@
 enum { VALUE_BYTES_MIN = 8 };
 
 struct put {
-    uint64_t checksum; /* 0: the transaction does not put this key */
+    uint64_t checksum;           /* 0: the transaction does not put this key */
+    struct origin first_version; /* as read before any restart of its chain */
     struct txn_value value;
     uint32_t times_listed;
 };
@@ -24,14 +25,26 @@ struct txn {
     uint64_t return_at;
     enum err outcome;
     bool is_versioned;
+    uint32_t keys; /* the set of those that it checks or writes */
     struct put puts[TXN_KEYS];
+};
+
+/* The serial judge gets these in the end, when all restarts are known. */
+struct access {
+    struct access *next;
+    const struct txn *txn;
+    uint32_t id; /* of the transaction, or of one key of its listing */
+    uint32_t key;
+    bool is_write;
+    struct txn_value value; /* of a write, only the version */
 };
 
 static struct {
     bool are_accounts_versioned;
     bool is_versioning_on;
-    uint64_t clock;
     struct map by_id;
+    struct access *accesses;
+    struct access **accesses_end;
     struct serial_history *serial;
     struct history keys[TXN_KEYS];
 } all;
@@ -39,6 +52,7 @@ static struct {
 void txn_history_begin(bool are_accounts_versioned)
 {
     all.are_accounts_versioned = are_accounts_versioned;
+    all.accesses_end = &all.accesses;
     all.serial = serial_new(TXN_ACCOUNTS, 0);
     for (uint32_t key = 0; key < TXN_KEYS; key++) {
         text_format(all.keys[key].name, sizeof all.keys[key].name, "transaction key %u", key);
@@ -61,18 +75,28 @@ void txn_note_versioning(void)
     all.is_versioning_on = true;
 }
 
-/* The time of the trace, but never the same twice. */
-static uint64_t now(void)
+static struct place place_of_key(uint32_t key)
 {
-    all.clock = all.clock < topic_world()->now_us ? topic_world()->now_us : all.clock + 1;
-    return all.clock;
+    return (struct place){txn_bucket(key), txn_key(key)};
+}
+
+/* Whether the chain of any of its keys was restarted between its call and that time. */
+static bool is_restarted(const struct txn *txn, uint64_t until_us)
+{
+    for (uint32_t key = 0; key < TXN_KEYS; key++) {
+        if ((txn->keys >> key & 1U) != 0 &&
+            restarted_between(place_of_key(key), txn->call_at, until_us)) {
+            return true;
+        }
+    }
+    return false;
 }
 
 struct txn *txn_call(const char *kind)
 {
     struct txn *txn = topic_alloc(sizeof *txn);
     txn->kind = kind;
-    txn->call_at = now();
+    txn->call_at = world_stamp(topic_world());
     txn->id = serial_call(all.serial, kind, txn->call_at);
     txn->is_versioned = all.is_versioning_on;
     (void)map_put(&all.by_id, txn->id, txn);
@@ -88,27 +112,33 @@ struct buf *txn_value_new(struct txn *txn, const struct txn_part *part)
     return bytes;
 }
 
-void txn_return(struct txn *txn, enum err outcome)
+void txn_note_key(struct txn *txn, uint32_t key)
 {
-    txn->return_at = now();
-    txn->outcome = outcome;
-    if (outcome != ERR_OUTCOME_UNKNOWN) {
-        serial_return(all.serial, txn->id, outcome == ERR_OK ? SERIAL_COMMITTED : SERIAL_ABORTED,
-                      txn->return_at);
-    }
+    txn->keys |= 1U << key;
 }
 
-/* The LSN alone orders the committed writes of a key, also across a split. */
-static void record_serial_read(uint32_t id, uint32_t key, struct txn_value value)
+void txn_return(struct txn *txn, enum err outcome)
 {
-    bool may_be_deleted = value.writer == 0 && key < TXN_FIRST_LASTING;
-    serial_read(all.serial, id, key,
-                (struct serial_value){may_be_deleted ? SERIAL_ANONYMOUS : value.writer,
-                                      value.version.lsn, value.balance});
+    txn->return_at = world_stamp(topic_world());
+    txn->outcome = outcome;
+}
+
+static void record_access(struct access access)
+{
+    *all.accesses_end = topic_alloc(sizeof access);
+    **all.accesses_end = access;
+    all.accesses_end = &(*all.accesses_end)->next;
+}
+
+static void record_serial_read(const struct txn *txn, uint32_t id, uint32_t key,
+                               struct txn_value value)
+{
+    record_access((struct access){.txn = txn, .id = id, .key = key, .value = value});
 }
 
 static void record_linear(const struct txn *txn, uint32_t key, struct linear_op op)
 {
+    op.tag = txn->id;
     op.call_at = txn->call_at;
     op.return_at = txn->return_at;
     history_record(&all.keys[key], &op);
@@ -129,7 +159,8 @@ static void record_linear_part(const struct txn *txn, const struct txn_part *par
         op = (struct linear_op){.kind = LINEAR_READ, .value = part->read.writer};
     } else if (txn->outcome == ERR_OK) {
         op.outcome = part->action == TXN_PUT ? LINEAR_DONE : LINEAR_GONE;
-    } else if (txn->outcome == ERR_OUTCOME_UNKNOWN && part->action != TXN_CHECK) {
+    } else if (part->action != TXN_CHECK &&
+               (txn->outcome == ERR_OUTCOME_UNKNOWN || is_restarted(txn, txn->return_at))) {
         op.outcome = LINEAR_UNKNOWN;
     } else if (err == ERR_CONDITION) {
         op.outcome = LINEAR_REFUSED;
@@ -150,11 +181,14 @@ void txn_record_part(struct txn *txn, const struct txn_part *part, const struct 
                 err_name(txn->outcome));
     record_linear_part(txn, part, result->err);
     if (part->is_conditional) {
-        record_serial_read(txn->id, part->key, part->read);
+        record_serial_read(txn, txn->id, part->key, part->read);
     }
     if (part->action != TXN_CHECK) {
-        serial_write(all.serial, txn->id, part->key,
-                     txn->outcome == ERR_OK ? result->version.lsn : 0);
+        record_access((struct access){.txn = txn,
+                                      .id = txn->id,
+                                      .key = part->key,
+                                      .is_write = true,
+                                      .value.version = result->version});
     }
 }
 
@@ -177,6 +211,10 @@ static struct txn_value record_linear_read(const struct txn *txn, uint32_t key,
     struct txn_value value = {0};
     struct put *put = result->err == ERR_OK ? find_put(key, result->size, result->checksum) : NULL;
     if (put != NULL) {
+        const struct txn *writer = map_get(&all.by_id, put->value.writer);
+        if (!restarted_between(place_of_key(key), writer->call_at, txn->return_at)) {
+            put->first_version = result->version;
+        }
         put->value.version = result->version;
         value = put->value;
     }
@@ -188,7 +226,7 @@ static struct txn_value record_linear_read(const struct txn *txn, uint32_t key,
 struct txn_value txn_record_read(struct txn *txn, uint32_t key, const struct cl_result *result)
 {
     struct txn_value value = record_linear_read(txn, key, result);
-    record_serial_read(txn->id, key, value);
+    record_serial_read(txn, txn->id, key, value);
     return value;
 }
 
@@ -217,7 +255,7 @@ void txn_record_listing(struct txn *txn, struct slice bucket, const struct wire_
             serial_return(all.serial, id, SERIAL_COMMITTED, txn->return_at);
         }
         const struct cl_result listed = find_listed(key, items, count);
-        record_serial_read(id, key, record_linear_read(txn, key, &listed));
+        record_serial_read(txn, id, key, record_linear_read(txn, key, &listed));
     }
 }
 
@@ -238,8 +276,9 @@ void txn_check_versions(uint32_t key, const struct wire_list_item *items, uint32
         const struct put *put = &txn->puts[key];
         uint32_t least = put->checksum != 0 && txn->outcome == ERR_OK && txn->is_versioned;
         uint32_t most = txn->outcome == ERR_OK || txn->outcome == ERR_OUTCOME_UNKNOWN;
-        if (put->times_listed < least || put->times_listed > most) {
-            judge_fail(topic_world(), "%s %u (%s) left %u versions of key %u", txn->kind, txn->id,
+        if ((put->times_listed < least || put->times_listed > most) &&
+            !is_restarted(txn, UINT64_MAX)) {
+            world_fail(topic_world(), "%s %u (%s) left %u versions of key %u", txn->kind, txn->id,
                        err_name(txn->outcome), put->times_listed, key);
         }
     }
@@ -248,7 +287,98 @@ void txn_check_versions(uint32_t key, const struct wire_list_item *items, uint32
 static struct origin version_of(const void *key, uint32_t writer)
 {
     const struct txn *txn = map_get(&all.by_id, writer);
-    return txn->puts[*(const uint32_t *)key].value.version;
+    return txn->puts[*(const uint32_t *)key].first_version;
+}
+
+/* R83: a restart of its home may lose a commit before a participant has heard of it. Any later
+ * answer about the key shows that it has. */
+static bool is_in_doubt(const struct txn *txn, uint32_t key)
+{
+    if (!is_restarted(txn, UINT64_MAX)) {
+        return false;
+    }
+    for (uint32_t i = 0; i < all.keys[key].count; i++) {
+        const struct linear_op *op = &all.keys[key].ops[i];
+        if (op->call_at > txn->return_at && op->outcome != LINEAR_UNKNOWN &&
+            !is_restarted(txn, op->return_at)) {
+            return false;
+        }
+    }
+    return txn->outcome == ERR_OK || is_restarted(txn, txn->return_at);
+}
+
+static bool has_outcome(const struct txn *txn)
+{
+    for (uint32_t key = 0; key < TXN_KEYS; key++) {
+        if ((txn->keys >> key & 1U) != 0 && is_in_doubt(txn, key)) {
+            return false;
+        }
+    }
+    return txn->return_at != 0 && txn->outcome != ERR_OUTCOME_UNKNOWN;
+}
+
+/* After each restart of its chain, a key counts as another one. */
+static uint32_t serial_key(const struct access *access)
+{
+    uint32_t key = access->key;
+    uint32_t cursor = 0;
+    for (const struct restart *restart;
+         (restart = restarts_next(place_of_key(access->key), &cursor)) != NULL;) {
+        key += restart->from_us <= access->txn->call_at ? TXN_KEYS : 0;
+    }
+    return key;
+}
+
+/* The LSN alone orders the committed writes of a key, also across a split. */
+static void add_serial_access(const struct access *access)
+{
+    const struct txn *txn = access->txn;
+    struct txn_value value = access->value;
+    if (access->is_write) {
+        bool is_placed = txn->outcome == ERR_OK && !is_in_doubt(txn, access->key);
+        serial_write(all.serial, access->id, serial_key(access), is_placed ? value.version.lsn : 0);
+        return;
+    }
+    struct place place = place_of_key(access->key);
+    if (restarted_between(place, txn->call_at, txn->return_at)) {
+        return;
+    }
+    const struct txn *writer = value.writer == 0 ? NULL : map_get(&all.by_id, value.writer);
+    bool is_anonymous = writer == NULL ? access->key < TXN_FIRST_LASTING
+                                       : restarted_between(place, writer->call_at, txn->return_at);
+    serial_read(all.serial, access->id, serial_key(access),
+                (struct serial_value){is_anonymous ? SERIAL_ANONYMOUS : value.writer,
+                                      value.version.lsn, value.balance});
+}
+
+static void complete_serial_history(void)
+{
+    size_t cursor = 0;
+    for (const struct txn *txn; (txn = map_next(&all.by_id, &cursor, NULL)) != NULL;) {
+        if (has_outcome(txn)) {
+            serial_return(all.serial, txn->id,
+                          txn->outcome == ERR_OK ? SERIAL_COMMITTED : SERIAL_ABORTED,
+                          txn->return_at);
+        }
+    }
+    for (const struct access *access = all.accesses; access != NULL; access = access->next) {
+        add_serial_access(access);
+    }
+}
+
+static void check_key(uint32_t key)
+{
+    struct history history = {0};
+    memcpy(history.name, all.keys[key].name, sizeof history.name);
+    for (uint32_t i = 0; i < all.keys[key].count; i++) {
+        struct linear_op op = all.keys[key].ops[i];
+        if (op.kind != LINEAR_READ && is_in_doubt(map_get(&all.by_id, op.tag), key)) {
+            op.outcome = LINEAR_UNKNOWN;
+        }
+        history_record(&history, &op);
+    }
+    history_check(topic_world(), place_of_key(key), &history, version_of, &key);
+    history_release(&history);
 }
 
 void txn_history_check(void)
@@ -256,12 +386,13 @@ void txn_history_check(void)
     struct world *world = topic_world();
     struct text why;
     text_init(&why);
+    complete_serial_history();
     if (serial_judge(all.serial, &why) != SERIAL_GOOD) {
         world_fail(world, "%s", text_cstr(&why));
     }
     text_release(&why);
     for (uint32_t key = 0; key < TXN_KEYS && !world->failed; key++) {
-        history_check(world, &all.keys[key], version_of, &key);
+        check_key(key);
     }
 }
 

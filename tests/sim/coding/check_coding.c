@@ -9,6 +9,7 @@
 #include "chainnode/core/format/rows_version.h"
 #include "config_master/core/cm_core.h"
 #include "config_master/core/state/group_table.h"
+#include "tests/sim/check/restarts.h"
 #include "tests/sim/coding/stripes.h"
 #include "tests/sim/workload/topic.h"
 
@@ -18,7 +19,6 @@ struct survey {
     struct map stubs; /* digest -> struct stripe, for the stubs in the chains */
     uint64_t coded_bytes;
     uint64_t fragment_bytes; /* with their padding */
-    bool has_outdated_stubs;
     struct text *flaw;
 };
 
@@ -36,12 +36,12 @@ static void note_flaw(struct survey *survey, const char *format, ...)
 
 /* ---- chains ---- */
 
-static void check_stripe(struct survey *survey, const struct wire_stub *stub)
+static void check_stripe(struct survey *survey, uint32_t chain, const struct wire_stub *stub)
 {
     struct stripe *stripe = stripe_find(&stub->stripe);
     const struct cm_group *group = cm_state_group(survey->state, stub->stripe.group);
-    if (stripe != NULL && stripe->deleted != 0 && survey->world->has_lost_updates) {
-        survey->has_outdated_stubs = true;
+    if (stripe != NULL && stripe->deleted != 0 && restart_after_stripe(&stub->stripe) != NULL) {
+        restarts_note_lacking_chunks(chain);
         return;
     }
     if (stripe == NULL || group == NULL || group->state == WIRE_GROUP_RETIRED) {
@@ -63,7 +63,7 @@ static void visit_chunk(struct survey *survey, const struct kv_scan *record)
 {
     struct wire_stub stub;
     if (wire_stub_parse(record->value, &stub))
-        check_stripe(survey, &stub);
+        check_stripe(survey, bytes_get_u32(record->key.data), &stub);
 }
 
 static const struct cm_bucket *bucket_with_id(const struct cm_state *state, uint64_t id)
@@ -111,7 +111,7 @@ static void visit_object(struct survey *survey, const struct kv_scan *record)
         return; /* check_replicas.c reports it */
     unsigned kind = cn_coding_kind_of(key.bucket);
     if (cn_space_of(key.bucket) == CN_SPACE_CODING && kind != CN_CODING_PASS &&
-        kind != CN_CODING_CODED && (kind != CN_CODING_DEAD || !survey->world->has_lost_updates))
+        kind != CN_CODING_CODED && (kind != CN_CODING_DEAD || restarts_epoch(chain) == 0))
         note_flaw(survey, "chain %u still has a coding record of kind %u", chain, kind);
     const struct cm_bucket *bucket = bucket_with_id(survey->state, key.bucket);
     struct cn_reference reference;
@@ -158,7 +158,8 @@ static bool may_be_kept(const struct survey *survey, const struct cn_fragment_na
         group->slots[name->slot].node != node)
         return false;
     /* A set-aside copy may need what the restarted chain does not know (R100). */
-    return map_get(&survey->stubs, name->stripe.digest) != NULL || survey->world->has_lost_updates;
+    return map_get(&survey->stubs, name->stripe.digest) != NULL ||
+           restart_after_stripe(&name->stripe) != NULL;
 }
 
 static void check_holder(struct survey *survey, const struct sim_process *node)
@@ -172,8 +173,8 @@ static void check_holder(struct survey *survey, const struct sim_process *node)
                       stripe_text(&name.stripe));
     struct cn_fragment_counts counts;
     cn_core_fragments(sim_node_core(node), &counts);
-    if (counts.stored != stored || counts.lacking > 0 || counts.audits > 0 ||
-        (counts.unconfirmed > 0 && !survey->world->has_lost_updates))
+    if (counts.stored != stored || (counts.lacking > 0 && !any_may_lack_chunks()) ||
+        counts.audits > 0 || (counts.unconfirmed > 0 && restarts_count() == 0))
         note_flaw(survey,
                   "%s has %" PRIu64 " fragments, and counts %" PRIu64 ", %" PRIu64
                   " lacking, %" PRIu64 " unconfirmed and %" PRIu64 " audits",
@@ -192,7 +193,7 @@ static void check_groups(struct survey *survey)
             continue;
         if (!cm_group_is_complete(group))
             note_flaw(survey, "group %" PRIu64 " stays incomplete", group->id);
-        if (!cm_shapes_have(&shapes, group->shape) && !survey->world->has_lost_updates)
+        if (!cm_shapes_have(&shapes, group->shape) && restarts_count() == 0)
             note_flaw(survey, "group %" PRIu64 " is not retired", group->id);
     }
 }
@@ -237,33 +238,33 @@ static void check_all_else(struct survey *survey)
 {
     const struct cm_state *state = survey->state;
     for (uint32_t chain = 0; chain < state->chain_count; chain++)
-        check_chain(survey, &state->chains[chain].active);
+        if (!chain_may_lack_chunks(chain))
+            check_chain(survey, &state->chains[chain].active);
     for (uint32_t i = 0; i < state->node_count; i++) {
         const struct sim_process *node = process_find(survey->world, SIM_NODE, state->nodes[i]->id);
         if (sim_node_core(node) != NULL)
             check_holder(survey, node);
     }
     check_groups(survey);
-    check_figures(survey);
+    if (!any_may_lack_chunks())
+        check_figures(survey);
 }
 
-bool coding_has_outdated_stubs(struct world *world)
+void coding_note_outdated_stubs(struct world *world)
 {
-    if (!world->has_lost_updates || stripes_coded() == 0)
-        return false;
+    if (restarts_count() == 0 || stripes_coded() == 0)
+        return;
     struct text ignored;
     text_init(&ignored);
     struct survey survey = check_stripes(world, &ignored);
     map_release(&survey.stubs);
     text_release(&ignored);
-    return survey.has_outdated_stubs;
 }
 
 bool coding_is_at_rest(struct world *world, struct text *ret_flaw)
 {
     struct survey survey = check_stripes(world, ret_flaw);
-    if (!world->may_lack_chunks)
-        check_all_else(&survey);
+    check_all_else(&survey);
     map_release(&survey.stubs);
     return ret_flaw->length == 0;
 }

@@ -50,9 +50,9 @@ bool stripes_need_scrub(void);
 
 /* ---- check_coding.c ---- */
 
-/* Whether chain-restart-from has brought back a stub whose fragments the lost history had deleted,
- * because it had released or decoded the chunk (D124). The chains are quiet. */
-bool coding_has_outdated_stubs(struct world *world);
+/* Notes the chains in which a restart has brought back a stub whose fragments the lost history had
+ * deleted, because it had released or decoded the chunk (D124). The chains are quiet. */
+void coding_note_outdated_stubs(struct world *world);
 /* Whether all stripes are whole, all policies are carried out, no fragment is left over, and the
  * leader's figures are true. The chains are quiet. Otherwise the text has the first flaw. */
 bool coding_is_at_rest(struct world *world, struct text *ret_flaw);

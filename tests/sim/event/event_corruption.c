@@ -16,6 +16,7 @@
 #include "chainnode/core/format/rows_version.h"
 #include "chainnode/core/integrity/verify.h"
 #include "config_master/core/state/cm_state.h"
+#include "tests/sim/check/restarts.h"
 #include "tests/sim/coding/coding.h"
 #include "tests/sim/event/events.h"
 #include "tests/sim/fault/faults.h"
@@ -164,19 +165,20 @@ static void write_off_lost_pieces(struct world *world)
     for (uint32_t i = 0; state != NULL && i < corruption.count; i++) {
         struct piece *piece = &corruption.pieces[i];
         for (uint32_t c = 0; c < state->chain_count && !piece->is_destroyed; c++) {
-            bool is_lost = is_bad_in(world, piece, &state->chains[c].active);
+            bool is_lost =
+                restarts_epoch(c) != 0 && is_bad_in(world, piece, &state->chains[c].active);
             for (uint32_t id = 1; is_lost && id <= world->options.nodes; id++)
                 is_lost = copy_on(world, piece, id, c) != COPY_INTACT;
             piece->is_destroyed = is_lost;
-            world->may_lack_chunks = world->may_lack_chunks || is_lost;
+            if (is_lost)
+                restarts_note_lacking_chunks(c);
         }
     }
 }
 
 bool corruption_is_repaired(struct world *world, struct text *ret_missing)
 {
-    if (world->has_lost_updates)
-        write_off_lost_pieces(world);
+    write_off_lost_pieces(world);
     return !find_bad_piece(world, ret_missing);
 }
 
@@ -406,7 +408,6 @@ static void look_for_lost_records(struct world *world, void *subject, uint64_t n
         if (core == NULL || !cn_core_view(core, c, &view) || view.role != CN_ROLE_SINGLE ||
             !view.is_tainted || !view.has_lost)
             continue;
-        world->has_lost_updates = true;
         events_submit(
             (struct cl_submit){
                 .kind = CL_OP_ADMIN, .admin_op = WIRE_ADMIN_CHAIN_FORGET, .a = c, .b = head},

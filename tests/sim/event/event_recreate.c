@@ -31,11 +31,13 @@ static struct {
     enum step step;
     uint64_t generation; /* of the bucket; it is the key's value */
     struct buf *value;
+    uint64_t put_us; /* when the latest put was submitted */
     uint32_t reads;
     bool is_deleted;        /* and no put into its successor has been acknowledged yet */
     uint32_t ttl_ms;        /* of the claim in progress */
     uint64_t claimed_us;    /* when it was submitted */
     struct origin token;    /* of the latest holder */
+    uint64_t held_since_us; /* when it submitted its claim */
     uint64_t held_until_us; /* its lease surely lasts so long */
 } recreate;
 
@@ -48,23 +50,31 @@ static void go_to(enum step step, uint64_t pause_max_us)
         world_plan(recreate.world, events_draw(1, pause_max_us), take_step, NULL, 0);
 }
 
+static struct place place(void)
+{
+    return place_of("again", slice_of_text("key"));
+}
+
 static void judge_read(const struct cl_effect *done)
 {
     struct slice value = buf_slice(done->message.payload);
     if (done->result.err == ERR_NO_KEY)
-        judge_fail(recreate.world, "the re-created bucket lacks an acknowledged object");
+        judge_fail(recreate.world, place(), recreate.put_us,
+                   "the re-created bucket lacks an acknowledged object");
     else if (value.length != VALUE_BYTES || bytes_get_u64(value.data) != recreate.generation)
-        judge_fail(recreate.world, "the re-created bucket shows an object of the deleted one");
+        world_fail(recreate.world, "the re-created bucket shows an object of the deleted one");
 }
 
 static void judge_holder(struct origin token)
 {
     struct world *world = recreate.world;
     if (world->now_us < recreate.held_until_us)
-        judge_fail(world, "the lock of a re-created bucket has two holders");
+        judge_fail(world, place(), recreate.held_since_us,
+                   "the lock of a re-created bucket has two holders");
     if (origin_compare(token, recreate.token) <= 0)
-        judge_fail(world, "the token of a re-created bucket's lock went back");
+        world_fail(world, "the token of a re-created bucket's lock went back");
     recreate.token = token;
+    recreate.held_since_us = recreate.claimed_us;
     recreate.held_until_us =
         recreate.claimed_us + (uint64_t)recreate.ttl_ms * (1000000 - 2 * SIM_DRIFT_PPM) / 1000;
 }
@@ -141,6 +151,7 @@ static void take_step(struct world *world, void *subject, uint64_t number)
                                .key = slice_of_text("key"),
                                .wall_ms = 1};
     if (recreate.step == STEP_PUT) {
+        recreate.put_us = world->now_us;
         buf_unref(recreate.value);
         submit.payload = recreate.value = buf_new(VALUE_BYTES);
         bytes_put_u64(recreate.value->data, recreate.generation);

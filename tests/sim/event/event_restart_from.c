@@ -2,11 +2,10 @@
  *
  * One node goes away and its copies become stale. Then all replicas of a chain go away, the stale
  * node returns, and the operator restarts from it every chain that has no live replica. That loses
- * acknowledged updates, so from then on the workloads do not judge histories (judge_fail). The
- * chains still have to heal, and work_archive.c checks promise 8. */
+ * acknowledged updates, which check/restarts.h tells the judges. The chains have to heal, and
+ * work_archive.c checks promise 8. */
 #include <string.h>
 
-#include "base/features.h"
 #include "chainnode/core/cn_core.h"
 #include "config_master/core/state/cm_state.h"
 #include "tests/sim/event/events.h"
@@ -52,9 +51,6 @@ static void answered(void *context, const struct cl_effect *done)
 
 static void restart_chain(struct world *world, uint32_t chain, uint32_t node, sim_done *done)
 {
-    world->has_lost_updates = true;
-    if (verify_leader_state(world)->features < FEATURES_RESCUE)
-        world->may_have_erased = true;
     events_submit(
         (struct cl_submit){
             .kind = CL_OP_ADMIN, .admin_op = WIRE_ADMIN_CHAIN_FORGET, .a = chain, .b = node},

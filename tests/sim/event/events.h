@@ -110,6 +110,8 @@ void archive_release(void);
 bool archive_has_key(struct slice key);
 /* Are these the chunks of an acknowledged object of the archive? */
 bool archive_owns(struct id128 upload);
+/* A disk has just been wiped. What it alone had, no node can set aside any more. */
+void archive_note_disk_loss(void);
 /* Every copy of one of its chunks was destroyed: reading it has to fail. */
 void archive_note_destroyed(struct id128 upload);
 

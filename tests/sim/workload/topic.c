@@ -79,6 +79,11 @@ struct slice topic_key(uint32_t number)
     return slice_of_text(names[number]);
 }
 
+struct place topic_place(struct slice key)
+{
+    return place_of(TOPIC_BUCKET, key);
+}
+
 void *topic_alloc(size_t bytes)
 {
     struct list_node *block = mem_calloc(1, sizeof *block + bytes);

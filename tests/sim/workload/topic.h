@@ -5,6 +5,7 @@
 #define CATENA_TESTS_SIM_TOPIC_H
 
 #include "client/core/cl_core.h"
+#include "tests/sim/check/restarts.h"
 #include "tests/sim/sim.h"
 
 #define TOPIC_BUCKET "topic"
@@ -47,6 +48,7 @@ bool topic_once_in(uint64_t of);
 struct id128 topic_draw_id(void);
 /* "k0", "k1", ...: the keys that watchers follow. */
 struct slice topic_key(uint32_t number);
+struct place topic_place(struct slice key);
 /* Zeroed, and freed with the world. */
 void *topic_alloc(size_t bytes);
 

@@ -50,16 +50,34 @@ struct writer {
 static struct {
     struct writer *writers[WRITERS];
     struct deed *deeds[KEYS];
-    struct origin newest[KEYS];
+    const struct deed *newest[KEYS]; /* acknowledged */
     struct map by_number;
 } all;
 
 static void act(void *self);
 
+static struct place place_of_deed(const struct deed *deed)
+{
+    return topic_place(topic_key(deed->key));
+}
+
+/* Whether a restart of the key's chain lies between the call of either and the return of both. */
+static bool are_parted(const struct deed *a, const struct deed *b)
+{
+    return restarted_between(place_of_deed(a),
+                             a->called_us < b->called_us ? a->called_us : b->called_us,
+                             a->returned_us > b->returned_us ? a->returned_us : b->returned_us);
+}
+
+static bool is_binding(const struct deed *deed)
+{
+    return deed != NULL && !restarted_since(place_of_deed(deed), deed->called_us);
+}
+
 static void fail(const struct deed *deed, const char *what)
 {
     static const char *const names[] = {"append", "put", "deletion", "read"};
-    judge_fail(topic_world(), "the %s of k%u, called at %llu, %s", names[deed->kind], deed->key,
+    world_fail(topic_world(), "the %s of k%u, called at %llu, %s", names[deed->kind], deed->key,
                (unsigned long long)deed->called_us, what);
 }
 
@@ -92,6 +110,8 @@ static struct buf *bytes_of(const struct deed *deed, size_t length)
 
 static void note_offset(struct deed *deed, uint64_t offset)
 {
+    if (deed->has_offset && !is_binding(deed))
+        return;
     if (deed->has_offset && deed->offset != offset)
         fail(deed, "has two offsets");
     deed->has_offset = true;
@@ -100,6 +120,8 @@ static void note_offset(struct deed *deed, uint64_t offset)
 
 static void note_seen(struct deed *deed, uint64_t offset, const struct deed *behind)
 {
+    if (!is_binding(deed))
+        return;
     note_offset(deed, offset);
     if (deed->is_seen && deed->behind != behind)
         fail(deed, "was seen behind two different records");
@@ -124,8 +146,10 @@ static void updated(void *self, const struct cl_effect *effect)
     deed->version = effect->result.version;
     if (deed->outcome == ERR_OK && deed->kind == DEED_APPEND)
         note_offset(deed, effect->result.offset);
-    if (deed->outcome == ERR_OK && origin_compare(deed->version, all.newest[deed->key]) > 0)
-        all.newest[deed->key] = deed->version;
+    const struct deed *newest = all.newest[deed->key];
+    if (deed->outcome == ERR_OK &&
+        (newest == NULL || origin_compare(deed->version, newest->version) > 0))
+        all.newest[deed->key] = deed;
     actor_rest(self, act);
 }
 
@@ -199,7 +223,8 @@ static void end_read(struct writer *writer, enum err outcome)
 {
     writer->deed->outcome = outcome;
     writer->deed->returned_us = topic_world()->now_us;
-    if (writer->is_last && outcome != ERR_OK)
+    if (writer->is_last && outcome != ERR_OK &&
+        !is_chunk_given_up(place_of_deed(writer->deed), outcome))
         actor_pause(&writer->fetcher.actor, AGAIN_US, read_again);
     else
         actor_rest(&writer->fetcher.actor, act);
@@ -286,7 +311,7 @@ static void object_read(void *self, const struct cl_effect *effect)
         end_read(writer, object->err);
         return;
     }
-    if (origin_compare(object->version, writer->at_least) < 0)
+    if (origin_compare(object->version, writer->at_least) < 0 && is_binding(writer->deed))
         fail(writer->deed, "lacks what was acknowledged before");
     writer->deed->version = object->version;
     fetch(self, effect, fetched);
@@ -295,7 +320,7 @@ static void object_read(void *self, const struct cl_effect *effect)
 static void begin_read(struct writer *writer, uint32_t key)
 {
     writer->deed = deed_new(DEED_READ, key);
-    writer->at_least = all.newest[key];
+    writer->at_least = is_binding(all.newest[key]) ? all.newest[key]->version : (struct origin){0};
     actor_submit(&writer->fetcher.actor,
                  &(struct cl_submit){.kind = CL_OP_GET, .key = topic_key(key)}, object_read);
 }
@@ -339,7 +364,13 @@ static void read_all(void)
     }
 }
 
-/* Against the acknowledged update before it. One without an answer may lie between the two. */
+static bool is_in_doubt(const struct deed *deed)
+{
+    return deed->outcome == ERR_OUTCOME_UNKNOWN || are_parted(deed, deed);
+}
+
+/* Against the acknowledged update before it. One without an answer may lie between the two. The
+ * first one after a restart may find the end anywhere. */
 static void check_continues(const struct deed *deed)
 {
     static const struct deed nothing = {.kind = DEED_DELETE};
@@ -349,20 +380,22 @@ static void check_continues(const struct deed *deed)
     for (const struct deed *other = all.deeds[deed->key]; other != NULL; other = other->older) {
         if (other == deed || other->kind == DEED_READ)
             continue;
-        if (other->outcome == ERR_OUTCOME_UNKNOWN && other->called_us <= deed->returned_us) {
+        if (is_in_doubt(other) && other->called_us <= deed->returned_us) {
             unknown_bytes += other->size;
             may_be_replaced = may_be_replaced || other->kind != DEED_APPEND;
         }
-        if (other->outcome == ERR_OK && origin_compare(other->version, deed->version) <= 0 &&
+        if (other->outcome == ERR_OK && !are_parted(other, deed) &&
+            origin_compare(other->version, deed->version) <= 0 &&
             origin_compare(other->version, before->version) > 0)
             before = other;
     }
+    if (before == &nothing && restarted_between(place_of_deed(deed), 0, deed->returned_us))
+        return;
     uint64_t end = before->offset + before->size;
     bool continues = deed->offset >= end && deed->offset <= end + unknown_bytes;
     if (!continues && !(may_be_replaced && deed->offset <= unknown_bytes))
         fail(deed, "does not find the end of the object where it was");
-    if (deed->behind != NULL && deed->behind != before &&
-        deed->behind->outcome != ERR_OUTCOME_UNKNOWN)
+    if (deed->behind != NULL && deed->behind != before && !is_in_doubt(deed->behind))
         fail(deed, "follows another record than the newest");
 }
 
@@ -370,7 +403,7 @@ static void check(void)
 {
     for (uint32_t key = 0; key < KEYS; key++) {
         for (const struct deed *deed = all.deeds[key]; deed != NULL; deed = deed->older) {
-            if (deed->is_seen && deed->outcome != ERR_OK && deed->outcome != ERR_OUTCOME_UNKNOWN)
+            if (deed->is_seen && deed->outcome != ERR_OK && !is_in_doubt(deed))
                 fail(deed, "did not happen, and was read");
             if (deed->outcome == ERR_OK && (deed->kind == DEED_APPEND || deed->kind == DEED_READ))
                 check_continues(deed);

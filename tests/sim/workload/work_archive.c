@@ -29,8 +29,10 @@ struct object {
     char key[16];
     uint32_t chunks; /* 0: its value is one inline piece */
     struct buf *bytes;
+    uint64_t made_us;
     bool is_acknowledged;
     bool is_destroyed;
+    bool is_erased; /* a fault or an operator has taken the last copy of a piece */
 };
 
 /* A writer, or a reader. */
@@ -74,6 +76,11 @@ static struct cl_submit about(const struct object *object, enum cl_op_kind kind)
 {
     return (struct cl_submit){
         .kind = kind, .bucket = slice_of_text("archive"), .key = slice_of_text(object->key)};
+}
+
+static struct place place_of_object(const struct object *object)
+{
+    return place_of("archive", slice_of_text(object->key));
 }
 
 static void rest(struct job *job, sim_action *next)
@@ -143,6 +150,7 @@ static void write_next(struct world *world, void *subject, uint64_t number)
     }
     struct object *object = job->object = &archive.objects[archive.count++];
     text_format(object->key, sizeof object->key, "a-%u", archive.count);
+    object->made_us = archive.world->now_us;
     object->chunks = (uint32_t)events_draw(0, CHUNKS_MAX);
     size_t drawn = (size_t)pieces_of(object) * PIECE_BYTES;
     object->bytes = buf_new(object->chunks == 0 && archive.count % 2 == 0 ? OUTSIDE_BYTES : drawn);
@@ -175,16 +183,36 @@ static bool is_on_disk(struct sim_process *node, struct slice piece)
     return is_found;
 }
 
-static void expect_set_aside(const struct object *object)
+static bool is_on_disks(const struct object *object)
 {
-    struct world *world = archive.world;
-    for (uint32_t index = 0; index < pieces_of(object) && !world->may_have_erased; index++) {
-        bool is_kept = false;
-        for (uint32_t id = 1; id <= world->options.nodes && !is_kept; id++)
-            is_kept = is_on_disk(process_find(world, SIM_NODE, id), piece_of(object, index));
-        if (!is_kept)
-            world_fail(world, "archive object %s is lost, and no node has set its piece %u aside",
-                       object->key, index);
+    bool is_kept = true;
+    for (uint32_t index = 0; index < pieces_of(object) && is_kept; index++) {
+        is_kept = false;
+        for (uint32_t id = 1; id <= archive.world->options.nodes && !is_kept; id++)
+            is_kept =
+                is_on_disk(process_find(archive.world, SIM_NODE, id), piece_of(object, index));
+    }
+    return is_kept;
+}
+
+static void expect_set_aside(struct object *object)
+{
+    uint32_t cursor = 0;
+    for (const struct restart *restart;
+         (restart = restarts_next(place_of_object(object), &cursor)) != NULL;)
+        object->is_erased |= !restart->is_remembered;
+    if (!object->is_erased && !is_on_disks(object))
+        world_fail(archive.world, "archive object %s is lost, and no node has set it aside",
+                   object->key);
+    object->is_erased = true; /* the operator may free it now */
+}
+
+void archive_note_disk_loss(void)
+{
+    for (uint32_t i = 0; i < archive.count; i++) {
+        struct object *object = &archive.objects[i];
+        if (object->is_acknowledged && restarted_since(place_of_object(object), object->made_us))
+            object->is_erased |= !is_on_disks(object);
     }
 }
 
@@ -195,15 +223,15 @@ static void read_last(struct world *world, void *subject, uint64_t number);
 
 static void read_ends(struct job *job, enum err err)
 {
-    const struct object *object = job->object;
+    struct object *object = job->object;
     if (err == ERR_NO_KEY || (err == ERR_NO_BUCKET && job->tries_left == 1))
-        judge_fail(archive.world, "archive object %s was acknowledged and is gone", object->key);
+        judge_fail(archive.world, place_of_object(object), object->made_us,
+                   "archive object %s was acknowledged and is gone", object->key);
     if (job != &archive.last_reader) {
         rest(job, read_any);
         return;
     }
-    bool is_lost = err == ERR_NO_KEY ||
-                   (archive.world->may_lack_chunks && (err == ERR_CORRUPT || err == ERR_NOT_FOUND));
+    bool is_lost = err == ERR_NO_KEY || is_chunk_given_up(place_of_object(object), err);
     if (is_lost && !object->is_destroyed)
         expect_set_aside(object);
     if (err == ERR_OK || is_lost) {

@@ -21,6 +21,7 @@ struct part {
     uint64_t called_us;
     char key[16];
     bool is_planned; /* in this round */
+    bool is_acknowledged;
 };
 
 /* One round at a time; the world holds no pointer to memory that goes away. */
@@ -34,7 +35,6 @@ static struct {
     struct buf *bytes; /* what every put writes */
     struct part owner;
     struct part putters[PUTTERS];
-    uint32_t acknowledged; /* puts that were, and whose key nobody deleted */
     uint32_t tries;
     bool is_deleted;
 } buckets;
@@ -72,9 +72,11 @@ static void ended(struct part *part, const struct cl_effect *effect)
 /* Both are known now: can they be true? */
 static void judge(void)
 {
-    if (buckets.is_deleted && buckets.acknowledged > 0)
-        judge_fail(buckets.world, "bucket %s was deleted with %u acknowledged keys in it",
-                   buckets.name, buckets.acknowledged);
+    for (const struct part *put = buckets.putters; put < buckets.putters + PUTTERS; put++)
+        if (buckets.is_deleted && put->is_acknowledged)
+            judge_fail(buckets.world, place_of(buckets.name, slice_of_text(put->key)),
+                       put->called_us, "bucket %s was deleted with the acknowledged key %s in it",
+                       buckets.name, put->key);
 }
 
 static void round_ends(void)
@@ -85,10 +87,10 @@ static void round_ends(void)
 
 static void put_done(void *context, const struct cl_effect *effect)
 {
-    ended(context, effect);
+    struct part *part = context;
+    ended(part, effect);
     world_trace(buckets.world, "bucket %s: put %s", buckets.name, err_name(effect->result.err));
-    if (effect->result.err == ERR_OK)
-        buckets.acknowledged++;
+    part->is_acknowledged = effect->result.err == ERR_OK;
     judge();
     round_ends();
 }
@@ -165,11 +167,10 @@ static void next_round(struct world *world, void *subject, uint64_t number)
         return;
     buckets.round++;
     text_format(buckets.name, sizeof buckets.name, "b-%u", buckets.round);
-    buckets.acknowledged = 0;
     buckets.tries = 0;
     buckets.is_deleted = false;
     for (uint32_t i = 0; i < PUTTERS; i++)
-        buckets.putters[i].is_planned = false;
+        buckets.putters[i].is_planned = buckets.putters[i].is_acknowledged = false;
     buckets.owner.submit = (struct cl_submit){.kind = CL_OP_BUCKET_CREATE};
     submit(&buckets.owner, a_client(), owner_done);
 }

@@ -54,8 +54,9 @@ static void judge_put(enum err err)
         full.refused_us = world->now_us;
         full.starts = count_starts();
     }
-    if (err == ERR_OK && full.refused_us != 0 && world->now_us > full.refused_us + STEADY_US)
-        judge_fail(world, "a bucket that is at its quota has taken %s", full.key);
+    if (err == ERR_OK && full.refused_us != 0 && world->now_us > full.refused_us + STEADY_US &&
+        !any_restarted_since(full.refused_us))
+        world_fail(world, "a bucket that is at its quota has taken %s", full.key);
     if (err == ERR_OK || err == ERR_OUTCOME_UNKNOWN) {
         full.refused_us = 0;
         full.step = STEP_REMOVE;

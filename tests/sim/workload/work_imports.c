@@ -19,11 +19,15 @@ enum {
     AGAIN_US = 200000
 };
 
+struct write {
+    uint64_t called_us;
+    uint64_t acknowledged_us; /* 0: it was not */
+};
+
 struct key {
-    const char *name; /* not one that watchers follow */
-    /* When each version's import and first re-wrap were acknowledged; 0: they were not. */
-    uint64_t imported_us[VERSIONS_MAX + 2];
-    uint64_t rewrapped_us[VERSIONS_MAX + 1];
+    const char *name;                       /* not one that watchers follow */
+    struct write imports[VERSIONS_MAX + 2]; /* by version */
+    struct write rewraps[VERSIONS_MAX + 1]; /* the first of each version */
 };
 
 struct importer {
@@ -77,19 +81,25 @@ static struct slice source_id_of(struct importer *importer, uint32_t number)
 
 static bool fail(const struct importer *importer, uint32_t number, const char *what)
 {
-    judge_fail(topic_world(), "imported version %u of %s %s", number, importer->key->name, what);
+    world_fail(topic_world(), "imported version %u of %s %s", number, importer->key->name, what);
     return false;
 }
 
-static bool was_before_call(const struct importer *importer, uint64_t acknowledged_us)
+static bool is_binding(const struct importer *importer, const struct write *write)
 {
-    return acknowledged_us != 0 && acknowledged_us < importer->actor.called_us;
+    return write->acknowledged_us != 0 &&
+           !restarted_since(topic_place(slice_of_text(importer->key->name)), write->called_us);
+}
+
+static bool was_before_call(const struct importer *importer, const struct write *write)
+{
+    return is_binding(importer, write) && write->acknowledged_us < importer->actor.called_us;
 }
 
 static bool has_its_wraps(struct importer *importer, uint32_t number, struct slice meta)
 {
     if (slice_equal(meta, meta_of(old_wrap, NULL, importer->meta)))
-        return !was_before_call(importer, importer->key->rewrapped_us[number]);
+        return !was_before_call(importer, &importer->key->rewraps[number]);
     return slice_equal(meta, is_held(number) ? meta_of(old_wrap, new_wrap, importer->meta)
                                              : meta_of(new_wrap, NULL, importer->meta));
 }
@@ -100,7 +110,7 @@ static bool check_listing(struct importer *importer, const struct cl_result *res
     if (newest > VERSIONS_MAX || result->items_count > newest ||
         (!result->truncated && result->items_count != newest))
         return fail(importer, newest, "has too many or too few versions below it");
-    if (was_before_call(importer, importer->key->imported_us[newest + 1]))
+    if (was_before_call(importer, &importer->key->imports[newest + 1]))
         return fail(importer, newest + 1, "is gone");
     for (uint32_t i = 0; i < result->items_count; i++) {
         const struct wire_list_item *item = &result->items[i];
@@ -123,17 +133,19 @@ static void written(void *self, const struct cl_effect *effect)
 {
     struct importer *importer = self;
     const struct cl_submit *submit = &importer->actor.submit;
-    uint64_t *imported_us = &importer->key->imported_us[importer->number];
-    uint64_t *rewrapped_us = &importer->key->rewrapped_us[importer->number];
+    struct write *imported = &importer->key->imports[importer->number];
+    struct write *rewrapped = &importer->key->rewraps[importer->number];
+    const struct write this = {importer->actor.called_us, topic_world()->now_us};
     if (effect->result.err == ERR_PROTECTED)
         (void)fail(importer, importer->number, "refuses a change that its lock allows");
     if (effect->result.err == ERR_OK && submit->source_id.length > 0) {
-        if (*imported_us != 0)
+        if (is_binding(importer, imported) && is_binding(importer, &this))
             (void)fail(importer, importer->number, "was written twice");
-        *imported_us = topic_world()->now_us;
+        *imported = this;
     }
-    if (effect->result.err == ERR_OK && submit->step == WIRE_PUT_REWRAP && *rewrapped_us == 0)
-        *rewrapped_us = topic_world()->now_us;
+    if (effect->result.err == ERR_OK && submit->step == WIRE_PUT_REWRAP &&
+        !is_binding(importer, rewrapped))
+        *rewrapped = this;
     actor_rest(self, look);
 }
 

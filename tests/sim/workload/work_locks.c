@@ -43,8 +43,9 @@ struct holder {
 
 static struct {
     struct claim *claims[LOCKS];
-    struct map raised[COUNTERS]; /* acknowledged values */
+    struct map raised[COUNTERS]; /* acknowledged value -> the claim under which it was written */
     uint64_t highest[COUNTERS];
+    uint64_t highest_us[COUNTERS]; /* when its writer asked for the lock */
 } all;
 
 static void claim_lock(void *self);
@@ -56,12 +57,18 @@ static struct slice key_of(enum lock lock)
     return slice_of_text(lock == LOCK_BUCKET ? "bucket" : "ephemeral");
 }
 
-static void fail(enum lock lock, const struct claim *claim, const char *what)
+static void report(enum lock lock, const struct claim *claim, const char *what)
 {
     struct slice key = key_of(lock);
-    judge_fail(topic_world(), "the holder %llu.%llu of lock %.*s %s",
+    world_fail(topic_world(), "the holder %llu.%llu of lock %.*s %s",
                (unsigned long long)claim->token.epoch, (unsigned long long)claim->token.lsn,
                (int)key.length, (const char *)key.data, what);
+}
+
+static void fail(enum lock lock, const struct claim *claim, const char *what)
+{
+    if (!restarted_since(topic_place(key_of(lock)), claim->called_us))
+        report(lock, claim, what);
 }
 
 static bool surely_holds(const struct holder *holder)
@@ -177,15 +184,27 @@ static void put_fenced(struct holder *holder, struct slice key, sim_done *done)
 
 static void read_counter(void *self);
 
+/* A restart of the counter's chain loses its value, and the fence that guards it. */
+static uint64_t highest_of(uint32_t counter)
+{
+    bool is_lost = restarted_since(topic_place(topic_key(counter)), all.highest_us[counter]);
+    return is_lost ? 0 : all.highest[counter];
+}
+
 static void counter_raised(void *self, const struct cl_effect *effect)
 {
     struct holder *holder = self;
     if (gives_up(holder, effect->result.err))
         return;
-    if (map_put(&all.raised[holder->counter], holder->value, holder) != NULL)
-        fail(holder->lock, holder->claim, "has raised a counter to the same value as another");
-    if (holder->value > all.highest[holder->counter])
+    struct place place = topic_place(topic_key(holder->counter));
+    const struct claim *other = map_put(&all.raised[holder->counter], holder->value, holder->claim);
+    if (other != NULL && !restarted_since(place, holder->claim->called_us))
+        judge_fail(topic_world(), place, other->called_us, "counter k%u was raised to %llu twice",
+                   holder->counter, (unsigned long long)holder->value);
+    if (holder->value > highest_of(holder->counter)) {
         all.highest[holder->counter] = holder->value;
+        all.highest_us[holder->counter] = holder->claim->called_us;
+    }
     if (topic_once_in(3))
         renew(holder, read_counter);
     else
@@ -204,7 +223,8 @@ static void take_counter(void *self, const struct cl_effect *effect)
     uint64_t value =
         effect->result.err == ERR_OK ? bytes_get_u64(effect->message.payload->data) : 0;
     if (value < holder->value)
-        judge_fail(topic_world(), "counter k%u went back from %llu to %llu", holder->counter,
+        judge_fail(topic_world(), topic_place(topic_key(holder->counter)), holder->actor.called_us,
+                   "counter k%u went back from %llu to %llu", holder->counter,
                    (unsigned long long)holder->value, (unsigned long long)value);
     holder->value = value + 1;
 }
@@ -220,7 +240,7 @@ static void counter_read(void *self, const struct cl_effect *effect)
 static struct cl_submit get_counter(struct holder *holder, uint32_t counter)
 {
     holder->counter = counter;
-    holder->value = all.highest[counter];
+    holder->value = highest_of(counter);
     return (struct cl_submit){.kind = CL_OP_GET, .key = topic_key(counter)};
 }
 
@@ -321,7 +341,7 @@ static void last_object_seen(void *self, const struct cl_effect *effect)
 {
     (void)self;
     if (effect->result.err == ERR_OK)
-        judge_fail(topic_world(), "an ephemeral object is left, and its lock is free");
+        world_fail(topic_world(), "an ephemeral object is left, and its lock is free");
 }
 
 static void claims_read(void *self, const struct cl_effect *effect)
@@ -357,16 +377,25 @@ static void read_all(void)
     }
 }
 
+/* Whether the lock's chain was restarted before both had their answers. */
+static bool is_parted(enum lock lock, const struct claim *a, const struct claim *b)
+{
+    return restarted_between(topic_place(key_of(lock)),
+                             a->called_us < b->called_us ? a->called_us : b->called_us,
+                             a->from_us > b->from_us ? a->from_us : b->from_us);
+}
+
 static void check_pair(enum lock lock, const struct claim *first, const struct claim *second)
 {
     int order = origin_compare(first->token, second->token);
-    if (first == second || origin_is_none(first->token) || order > 0)
+    if (first == second || origin_is_none(first->token) || order > 0 ||
+        is_parted(lock, first, second))
         return;
     if (order < 0 && second->queued_us < first->called_us)
-        fail(lock, first, "has passed one that came before it");
+        report(lock, first, "has passed one that came before it");
     if (!(first->is_shared && second->is_shared) &&
         (order == 0 || second->from_us < first->until_us))
-        fail(lock, second, "has got it while the lease of another lasted");
+        report(lock, second, "has got it while the lease of another lasted");
 }
 
 static void check(void)

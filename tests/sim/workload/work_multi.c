@@ -69,6 +69,11 @@ static struct slice key_of(const struct job *job)
     return slice_of_text(multi.books.histories[job->key].name);
 }
 
+static struct place place_of_job(const struct job *job)
+{
+    return multi_place(&multi.books, job->key);
+}
+
 static void finish(struct job *job, bool is_history)
 {
     if (is_history) {
@@ -124,7 +129,7 @@ static void chunk_done(void *context, const struct cl_effect *effect)
 {
     struct job *job = context;
     if (effect->result.err != ERR_OK) { /* replaced meanwhile and purged: the read itself stands */
-        if (job->must_succeed)
+        if (job->must_succeed && !is_chunk_given_up(place_of_job(job), effect->result.err))
             world_fail(multi.world, "a chunk of m-%u cannot be read: %s", job->key,
                        err_name(effect->result.err));
         finish(job, true);
@@ -174,7 +179,7 @@ static void get_done(void *context, const struct cl_effect *effect)
 {
     struct job *job = context;
     const struct cl_result *result = &effect->result;
-    job->op.return_at = ++multi.books.stamp;
+    job->op.return_at = world_stamp(multi.world);
     job->op.outcome = LINEAR_DONE;
     if (result->err != ERR_OK) {
         if (job->must_succeed && result->err != ERR_NO_KEY)
@@ -218,7 +223,7 @@ static void list_done(void *context, const struct cl_effect *effect)
 {
     struct job *job = context;
     const struct cl_result *result = &effect->result;
-    job->op.return_at = ++multi.books.stamp;
+    job->op.return_at = world_stamp(multi.world);
     job->op.kind = LINEAR_READ;
     job->op.outcome = LINEAR_DONE;
     if (result->err == ERR_OK && job->submit.uploads && !result->truncated)
@@ -271,7 +276,7 @@ static void choose_condition(struct job *job, struct cl_submit *update)
 /* The outcome for the history; false: it is none, nothing happened. */
 static bool take_outcome(struct job *job, const struct cl_result *result)
 {
-    job->op.return_at = ++multi.books.stamp;
+    job->op.return_at = world_stamp(multi.world);
     switch ((int)result->err) {
     case ERR_OK:
         job->op.outcome = LINEAR_DONE;
@@ -290,8 +295,9 @@ static bool take_outcome(struct job *job, const struct cl_result *result)
     case ERR_OUTCOME_UNKNOWN:
         job->op.outcome = LINEAR_UNKNOWN;
         return true;
-    default:
-        return false;
+    default: /* unless it did, in a history that was given up meanwhile */
+        job->op.outcome = LINEAR_UNKNOWN;
+        return restarted_since(place_of_job(job), job->op.call_at);
     }
 }
 
@@ -334,7 +340,11 @@ static void begin_delete(struct job *job)
 
 static void pair_ends(struct job *job, struct pair *pair)
 {
-    pair->op.outcome = pair->is_known ? pair->op.outcome : LINEAR_UNKNOWN;
+    /* A restart may have lost the token, and then both have run. */
+    if (!pair->is_known || restarted_since(place_of_job(job), pair->op.call_at)) {
+        pair->op.outcome = LINEAR_UNKNOWN;
+        pair->op.return_at = job->op.return_at;
+    }
     job->op = pair->op;
     bool is_history = pair->is_known || pair->is_unknown;
     mem_free(pair);
@@ -357,7 +367,8 @@ static void pair_done(void *context, const struct cl_effect *effect)
         pair->version = effect->result.version;
     } else if (is_answer && (pair->op.outcome != job->op.outcome ||
                              origin_compare(pair->version, effect->result.version) != 0)) {
-        judge_fail(multi.world, "two requests with token %llu had two outcomes: %s and %s",
+        judge_fail(multi.world, place_of_job(job), pair->op.call_at,
+                   "two requests with token %llu had two outcomes: %s and %s",
                    (unsigned long long)pair->token, history_outcome_name(pair->op.outcome),
                    history_outcome_name(job->op.outcome));
     }
@@ -416,7 +427,7 @@ static void open_done(void *context, const struct cl_effect *effect)
     struct job *job = context;
     struct multi_upload *upload = &multi.books.uploads[job->upload];
     if (effect->result.err == ERR_OK)
-        upload->opened = ++multi.books.stamp;
+        upload->opened = world_stamp(multi.world);
     finish(job, false);
 }
 
@@ -436,7 +447,7 @@ static void part_done(void *context, const struct cl_effect *effect)
     if (effect->result.err == ERR_OK) {
         struct multi_part *part = &multi.books.parts[job->part];
         part->version = effect->result.version;
-        part->acknowledged = ++multi.books.stamp;
+        part->acknowledged = world_stamp(multi.world);
     }
     finish(job, false);
 }
@@ -504,12 +515,12 @@ static void complete_done(void *context, const struct cl_effect *effect)
     enum err err = effect->result.err;
     if (err == ERR_OK) {
         struct multi_upload *upload = &multi.books.uploads[job->upload];
-        multi_note_end(&multi.books, job->upload, "completed");
+        multi_note_end(&multi.books, job->upload);
         memcpy(upload->asked, job->asked, sizeof upload->asked);
     }
     if (err == ERR_NO_PART && job->was_all_there)
-        judge_fail(multi.world, "upload %llu lacks a part that was acknowledged",
-                   (unsigned long long)multi.books.uploads[job->upload].id);
+        multi_fail(&multi.books, &multi.books.uploads[job->upload],
+                   "lacks a part that was acknowledged");
     finish(job, is_history);
 }
 
@@ -568,7 +579,7 @@ static void close_done(void *context, const struct cl_effect *effect)
 {
     struct job *job = context;
     if (effect->result.err == ERR_OK)
-        multi_note_end(&multi.books, job->upload, "aborted");
+        multi_note_end(&multi.books, job->upload);
     finish(job, false);
 }
 
@@ -637,7 +648,7 @@ static void begin_now(struct world *world, void *subject, uint64_t number)
     }
     multi.under_way++;
     job->key = (uint32_t)draw(0, MULTI_KEYS - 1);
-    job->op = (struct linear_op){.call_at = ++multi.books.stamp};
+    job->op = (struct linear_op){.call_at = world_stamp(multi.world)};
     uint64_t choice = draw(0, 23);
     if (choice < 5)
         begin_read(job);
@@ -698,7 +709,7 @@ void multi_read_all(void)
         struct job *job = mem_calloc(1, sizeof *job);
         job->must_succeed = true;
         job->key = k;
-        job->op = (struct linear_op){.call_at = ++multi.books.stamp};
+        job->op = (struct linear_op){.call_at = world_stamp(multi.world)};
         multi.under_way++;
         begin_read(job);
     }

@@ -20,6 +20,7 @@ enum {
 struct multi_upload {
     uint64_t id;
     uint32_t key;
+    uint64_t made_us;
     uint64_t opened;     /* acknowledged */
     uint64_t end_called; /* the first that tried to complete or abort it */
     uint64_t ended;      /* acknowledged */
@@ -37,6 +38,7 @@ struct multi_part {
 
 struct multi_value {
     uint32_t key;
+    uint64_t made_us;
     struct origin version;
     uint64_t content;       /* see multi_content(); 0: not known */
     bool takes_any_content; /* it replaced only the metadata, of whichever object was there */
@@ -56,11 +58,11 @@ struct multi_books {
     uint32_t values_count;
     uint32_t values_capacity;
     uint64_t last_id;
-    uint64_t stamp;
 };
 
 void multi_books_init(struct multi_books *books, struct world *world);
 void multi_books_release(struct multi_books *books);
+struct place multi_place(const struct multi_books *books, uint32_t key);
 uint32_t multi_upload_new(struct multi_books *books, uint32_t key);
 uint32_t multi_part_new(struct multi_books *books, uint64_t multi, uint32_t number, bool is_empty);
 uint32_t multi_value_new(struct multi_books *books, uint32_t key);
@@ -84,9 +86,11 @@ uint32_t multi_seen(struct multi_books *books, uint32_t key, struct slice meta,
                     struct origin version);
 /* An assembled object: only parts of that upload, under their numbers, in the versions that were
  * asked for. */
-void multi_judge_manifest(struct multi_books *books, uint64_t multi, struct slice manifest);
+void multi_judge_manifest(struct multi_books *books, uint64_t multi, struct slice bytes);
+/* A wrong answer about an upload. */
+void multi_fail(struct multi_books *books, const struct multi_upload *upload, const char *what);
 /* Somebody ended it with success: nobody did before. */
-void multi_note_end(struct multi_books *books, uint32_t upload, const char *how);
+void multi_note_end(struct multi_books *books, uint32_t upload);
 /* "There is no such upload", answered to what was called at `called`. */
 void multi_judge_gone(struct multi_books *books, uint32_t upload, uint64_t called);
 void multi_judge_parts(struct multi_books *books, uint32_t upload, uint64_t called,

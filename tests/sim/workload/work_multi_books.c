@@ -32,12 +32,17 @@ static void *grow(void *items, uint32_t *capacity, uint32_t count, size_t size)
     return mem_realloc(items, *capacity * size);
 }
 
+struct place multi_place(const struct multi_books *books, uint32_t key)
+{
+    return place_of("sim", slice_of_text(books->histories[key].name));
+}
+
 uint32_t multi_upload_new(struct multi_books *books, uint32_t key)
 {
     books->uploads = grow(books->uploads, &books->uploads_capacity, books->uploads_count,
                           sizeof *books->uploads);
     books->uploads[books->uploads_count] =
-        (struct multi_upload){.id = ++books->last_id, .key = key};
+        (struct multi_upload){.id = ++books->last_id, .key = key, .made_us = books->world->now_us};
     return books->uploads_count++;
 }
 
@@ -54,7 +59,8 @@ uint32_t multi_value_new(struct multi_books *books, uint32_t key)
 {
     books->values =
         grow(books->values, &books->values_capacity, books->values_count, sizeof *books->values);
-    books->values[books->values_count] = (struct multi_value){.key = key};
+    books->values[books->values_count] =
+        (struct multi_value){.key = key, .made_us = books->world->now_us};
     return books->values_count++;
 }
 
@@ -119,8 +125,9 @@ void multi_note_version(struct multi_books *books, uint32_t number, struct origi
 {
     struct multi_value *value = &books->values[number];
     if (!origin_is_none(value->version) && origin_compare(value->version, version) != 0)
-        judge_fail(books->world, "value %u of m-%u was seen as version %llu.%llu and %llu.%llu",
-                   number, value->key, (unsigned long long)value->version.epoch,
+        judge_fail(books->world, multi_place(books, value->key), value->made_us,
+                   "value %u of m-%u was seen as version %llu.%llu and %llu.%llu", number,
+                   value->key, (unsigned long long)value->version.epoch,
                    (unsigned long long)value->version.lsn, (unsigned long long)version.epoch,
                    (unsigned long long)version.lsn);
     value->version = version;
@@ -131,7 +138,8 @@ void multi_note_content(struct multi_books *books, uint32_t number, uint64_t con
 {
     struct multi_value *value = &books->values[number];
     /* If chain-restart-from gave up such an update, its retry applies to an older object. */
-    bool may_differ = value->takes_any_content && books->world->has_lost_updates;
+    bool may_differ =
+        value->takes_any_content && restarted_since(multi_place(books, value->key), value->made_us);
     if (value->content != 0 && content != 0 && value->content != content && !may_differ)
         world_fail(books->world, "value %u of m-%u holds the bytes of another", number, value->key);
     if (content != 0)
@@ -161,51 +169,56 @@ uint32_t multi_seen(struct multi_books *books, uint32_t key, struct slice meta,
     return number;
 }
 
-/* Is this part what the upload's completion asked for, as far as that is known? */
-static bool is_asked_for(const struct multi_books *books, uint64_t multi,
-                         const struct multi_part *part)
+void multi_fail(struct multi_books *books, const struct multi_upload *upload, const char *what)
 {
-    for (uint32_t i = 0; i < books->uploads_count; i++) {
-        struct origin asked = books->uploads[i].asked[part->number];
-        if (books->uploads[i].id == multi && !origin_is_none(asked))
-            return origin_compare(asked, part->version) == 0;
-    }
-    return true;
+    judge_fail(books->world, multi_place(books, upload->key), upload->made_us, "upload %llu %s",
+               (unsigned long long)upload->id, what);
+}
+
+/* Is this part what the upload's completion asked for, as far as that is known? */
+static bool is_asked_for(const struct multi_upload *upload, const struct multi_part *part)
+{
+    struct origin asked = upload->asked[part->number];
+    return origin_is_none(asked) || origin_compare(asked, part->version) == 0;
 }
 
 void multi_judge_manifest(struct multi_books *books, uint64_t multi, struct slice bytes)
 {
     struct wire_manifest manifest = wire_manifest_of(bytes);
     struct wire_part part;
+    const struct multi_upload *upload = books->uploads;
+    while (upload < books->uploads + books->uploads_count && upload->id != multi)
+        upload++;
+    if (upload == books->uploads + books->uploads_count) {
+        world_fail(books->world, "an object comes from an upload that nobody opened");
+        return;
+    }
     while (wire_manifest_next(&manifest, &part) == ERR_OK) {
         bool is_known = false;
         for (uint32_t i = 0; i < books->parts_count && !is_known; i++)
             is_known = books->parts[i].multi == multi && books->parts[i].number == part.number &&
                        books->parts[i].chunks == part.upload.low &&
-                       is_asked_for(books, multi, &books->parts[i]);
+                       is_asked_for(upload, &books->parts[i]);
         if (!is_known || part.size != multi_part_bytes(part.upload.low))
-            judge_fail(books->world,
-                       "upload %llu was completed with a part %u that is not what was chosen",
-                       (unsigned long long)multi, part.number);
+            multi_fail(books, upload, "was completed with a part that is not what was chosen");
     }
 }
 
 /* ---- uploads ---- */
 
-void multi_note_end(struct multi_books *books, uint32_t number, const char *how)
+void multi_note_end(struct multi_books *books, uint32_t number)
 {
     struct multi_upload *upload = &books->uploads[number];
     if (upload->ended != 0)
-        judge_fail(books->world, "upload %llu was %s after it had ended",
-                   (unsigned long long)upload->id, how);
-    upload->ended = ++books->stamp;
+        multi_fail(books, upload, "has ended twice");
+    upload->ended = world_stamp(books->world);
 }
 
 void multi_judge_gone(struct multi_books *books, uint32_t number, uint64_t called)
 {
     const struct multi_upload *upload = &books->uploads[number];
     if (upload->opened != 0 && upload->opened < called && upload->end_called == 0)
-        judge_fail(books->world, "upload %llu is open, and gone", (unsigned long long)upload->id);
+        multi_fail(books, upload, "is open, and gone");
 }
 
 /* What was acknowledged before the call is there, in that version or a later one. */
@@ -214,8 +227,7 @@ void multi_judge_parts(struct multi_books *books, uint32_t number, uint64_t call
 {
     const struct multi_upload *upload = &books->uploads[number];
     if (upload->ended != 0 && upload->ended < called)
-        judge_fail(books->world, "upload %llu has ended and is listed",
-                   (unsigned long long)upload->id);
+        multi_fail(books, upload, "has ended and is listed");
     for (uint32_t i = 0; i < books->parts_count && upload->end_called == 0; i++) {
         const struct multi_part *part = &books->parts[i];
         if (part->multi != upload->id || part->acknowledged == 0 || part->acknowledged > called)
@@ -225,7 +237,8 @@ void multi_judge_parts(struct multi_books *books, uint32_t number, uint64_t call
             is_there = items[k].number == part->number &&
                        origin_compare(items[k].version, part->version) >= 0;
         if (!is_there)
-            judge_fail(books->world, "part %u of upload %llu is not listed", part->number,
+            judge_fail(books->world, multi_place(books, upload->key), upload->made_us,
+                       "part %u of upload %llu is not listed", part->number,
                        (unsigned long long)upload->id);
     }
 }
@@ -242,8 +255,8 @@ void multi_judge_uploads(struct multi_books *books, uint64_t called,
             upload->opened != 0 && upload->opened < called && upload->end_called == 0;
         bool must_be_gone = upload->ended != 0 && upload->ended < called;
         if (seen > 1 || (seen == 0 && must_be_there) || (seen == 1 && must_be_gone))
-            judge_fail(books->world, "upload %llu is listed %u times",
-                       (unsigned long long)upload->id, seen);
+            judge_fail(books->world, multi_place(books, upload->key), upload->made_us,
+                       "upload %llu is listed %u times", (unsigned long long)upload->id, seen);
     }
 }
 
@@ -255,5 +268,5 @@ static struct origin version_of(const void *context, uint32_t value)
 void multi_judge_histories(struct multi_books *books)
 {
     for (uint32_t i = 0; i < MULTI_KEYS && !books->world->failed; i++)
-        history_check(books->world, &books->histories[i], version_of, books);
+        history_check(books->world, multi_place(books, i), &books->histories[i], version_of, books);
 }

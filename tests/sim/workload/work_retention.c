@@ -14,6 +14,7 @@ struct version {
     struct version *older;
     const char *bucket;
     uint32_t key;
+    uint64_t made_us;
     struct origin id;
     uint8_t mode;       /* of every retention that is asked for */
     uint64_t retain_ms; /* the latest date that was acknowledged, */
@@ -47,9 +48,9 @@ static void act(void *self);
 
 static void fail(const struct version *version, const char *what)
 {
-    judge_fail(topic_world(), "version %llu.%llu of %s/k%u %s",
-               (unsigned long long)version->id.epoch, (unsigned long long)version->id.lsn,
-               version->bucket, version->key, what);
+    judge_fail(topic_world(), place_of(version->bucket, topic_key(version->key)), version->made_us,
+               "version %llu.%llu of %s/k%u %s", (unsigned long long)version->id.epoch,
+               (unsigned long long)version->id.lsn, version->bucket, version->key, what);
 }
 
 static bool may_have_yielded(const struct version *version)
@@ -157,6 +158,7 @@ static void put(struct user *user, sim_done *done)
 {
     struct version *version = user->version = topic_alloc(sizeof *version);
     version->bucket = user->bucket;
+    version->made_us = topic_world()->now_us;
     version->key = (uint32_t)topic_draw(0, KEYS - 1);
     version->mode = draw_mode();
     struct cl_submit submit =

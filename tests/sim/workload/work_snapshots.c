@@ -94,13 +94,19 @@ static void add_view(struct bucket *bucket, struct view *view)
     bucket->views = view;
 }
 
-/* A read may fail during faults, but not by saying that the snapshot or its bytes are gone. */
-static void note_failure(const struct user *user, enum err err)
+/* A read may fail during faults, but not by saying that the snapshot or its bytes are gone. A
+ * restart may lose its chain's cut (R140). `key` is empty for a listing, which needs all chains. */
+static void note_failure(const struct user *user, struct slice key, enum err err)
 {
+    struct place place = place_of(user->snapshot->pinned, key);
+    uint64_t since_us = user->snapshot->called_us;
+    if (key.length == 0 ? any_restarted_since(since_us)
+                        : restarted_since(place, since_us) || is_chunk_given_up(place, err))
+        return;
     bool is_gone =
         err == ERR_NO_BUCKET || (err == ERR_NOT_FOUND && !events_include(COVERAGE_CORRUPTION));
     if (!user->snapshot->may_be_deleted && (is_gone || user->is_last)) {
-        judge_fail(topic_world(), "%s was not deleted, but cannot be read: %s",
+        world_fail(topic_world(), "%s was not deleted, but cannot be read: %s",
                    user->snapshot->pinned, err_name(err));
     }
 }
@@ -129,7 +135,7 @@ static void page_listed(void *self, const struct cl_effect *effect)
     struct user *user = self;
     const struct cl_result *page = &effect->result;
     if (page->err != ERR_OK && user->view->name == user->snapshot->pinned) {
-        note_failure(user, page->err);
+        note_failure(user, slice_of(NULL, 0), page->err);
     }
     if (page->err != ERR_OK || workload_list_may_lack(topic_world(), user->view->from_us)) {
         user->view = NULL;
@@ -167,7 +173,7 @@ static void fetched(void *self, enum err err, struct slice bytes)
     const struct wire_list_item *item = user->item;
     /* The checksum of an object with parts is not that of its bytes. Its chunks have their own. */
     if (err != ERR_OK) {
-        note_failure(user, err);
+        note_failure(user, item->key, err);
     } else if (bytes.length != item->size ||
                (item->part_count == 0 && checksum_bytes(bytes) != item->checksum)) {
         world_fail(topic_world(), "%s: %.*s has other bytes than were listed", user->view->name,
@@ -182,7 +188,7 @@ static void object_read(void *self, const struct cl_effect *effect)
     const struct actor *actor = self;
     enum err err = effect->result.err;
     if (err != ERR_OK && err != ERR_NO_KEY) {
-        note_failure(user, err);
+        note_failure(user, actor->submit.key, err);
     } else {
         view_expect_read(user->view, actor->submit.key, user->item, &effect->result);
     }

@@ -225,6 +225,7 @@ static void write_parts(struct teller *teller, const char *kind)
     for (uint32_t i = 0; i < teller->count; i++) {
         const struct txn_part *part = &teller->parts[i];
         struct cl_submit *member = &teller->members[i];
+        txn_note_key(teller->txn, part->key);
         if (part->action == TXN_PUT) {
             teller->values[i] = txn_value_new(teller->txn, part);
             *member = put_of(part->key, teller->values[i]);
@@ -280,9 +281,10 @@ static void write_at_random(void *self)
 
 static void read_failed(struct teller *teller, enum err err)
 {
-    if (all.is_healed) {
-        judge_fail(topic_world(), "key %u of the transactions cannot be read in the end: %s",
-                   teller->parts[0].key, err_name(err));
+    uint32_t key = teller->parts[0].key;
+    if (all.is_healed && !is_chunk_given_up((struct place){txn_bucket(key), txn_key(key)}, err)) {
+        world_fail(topic_world(), "key %u of the transactions cannot be read in the end: %s", key,
+                   err_name(err));
     }
     rest(teller);
 }

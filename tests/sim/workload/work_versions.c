@@ -74,7 +74,6 @@ static struct {
     uint32_t toggles;
     uint32_t suspensions;
     uint32_t under_way;
-    uint64_t stamp;
     struct version *versions; /* [number] */
     uint32_t count;
     uint32_t capacity;
@@ -98,6 +97,11 @@ static const char *key_name(uint32_t key)
 {
     static const char *const names[KEYS] = {"v", "v-1"};
     return names[key];
+}
+
+static struct place place_of_key(uint32_t key)
+{
+    return place_of("versions", slice_of_text(key_name(key)));
 }
 
 static void finish(struct job *job)
@@ -154,6 +158,12 @@ static struct version *version_new(struct job *job, bool is_marker, size_t bytes
     return version;
 }
 
+static void fail(const struct version *version, uint64_t since, const char *what)
+{
+    judge_fail(all.world, place_of_key(version->key), since, "%s: version %u %s",
+               key_name(version->key), (unsigned)(version - all.versions), what);
+}
+
 static bool is_null(const struct version *version)
 {
     return origin_is_none(version->id) || wire_id_is_null(version->id);
@@ -162,7 +172,7 @@ static bool is_null(const struct version *version)
 static void risk(struct version *version)
 {
     if (version->at_risk == 0)
-        version->at_risk = ++all.stamp;
+        version->at_risk = world_stamp(all.world);
 }
 
 static void risk_null_versions(uint32_t key)
@@ -176,7 +186,8 @@ static void risk_null_versions(uint32_t key)
 static bool must_be_there(const struct version *version, uint64_t call_at, uint64_t return_at)
 {
     return version->returned != 0 && version->returned < call_at &&
-           (version->at_risk == 0 || version->at_risk > return_at);
+           (version->at_risk == 0 || version->at_risk > return_at) &&
+           !restarted_since(place_of_key(version->key), version->called);
 }
 
 static void begin_update(struct job *job)
@@ -198,7 +209,7 @@ static void judge_order(const struct version *newest)
         const struct version *other = &all.versions[i];
         if (other->key == newest->key && other->returned != 0 && other->returned < newest->called &&
             origin_compare(other->made, newest->made) >= 0)
-            judge_fail(all.world, "%s: version %u is not above version %u, which was there before",
+            world_fail(all.world, "%s: version %u is not above version %u, which was there before",
                        key_name(newest->key), (unsigned)(newest - all.versions), i);
     }
 }
@@ -212,7 +223,7 @@ static void update_done(void *context, const struct cl_effect *effect)
     if (result->err == ERR_OK) {
         version->id = wire_id_of(result->id);
         version->made = result->version;
-        version->returned = ++all.stamp;
+        version->returned = world_stamp(all.world);
         judge_order(version);
         bool is_real = !is_null(version);
         if (!job->may_be_null && !is_real && job->suspensions == all.suspensions)
@@ -326,11 +337,10 @@ static void remove_done(void *context, const struct cl_effect *effect)
     world_trace(all.world, "%s: remove version %u %s", key_name(job->key), job->version,
                 err_name(effect->result.err));
     if (effect->result.err == ERR_OK)
-        version->removed = ++all.stamp;
+        version->removed = world_stamp(all.world);
     else if (effect->result.err == ERR_NO_KEY && version->removers == 1 &&
              version->at_risk == job->call_at)
-        judge_fail(all.world, "%s: version %u was gone before it was removed", key_name(job->key),
-                   job->version);
+        fail(version, version->called, "was gone before it was removed");
     finish(job);
 }
 
@@ -372,10 +382,9 @@ static void amend_done(void *context, const struct cl_effect *effect)
     struct job *job = context;
     const struct version *version = &all.versions[job->version];
     bool is_lost = effect->result.err == ERR_NO_KEY && !version->is_marker &&
-                   must_be_there(version, job->call_at, ++all.stamp);
+                   must_be_there(version, job->call_at, world_stamp(all.world));
     if (is_lost)
-        judge_fail(all.world, "%s: version %u cannot be amended: it is not there",
-                   key_name(job->key), job->version);
+        fail(version, version->called, "cannot be amended: it is not there");
     finish(job);
 }
 
@@ -412,8 +421,7 @@ static void judge_gone(uint32_t number, uint64_t call_at)
 {
     const struct version *version = &all.versions[number];
     if (version->removed != 0 && version->removed < call_at)
-        judge_fail(all.world, "%s: version %u is there after its removal", key_name(version->key),
-                   number);
+        fail(version, version->at_risk, "is there after its removal");
 }
 
 static void read_chunk(struct job *job);
@@ -423,7 +431,7 @@ static void chunk_done(void *context, const struct cl_effect *effect)
     struct job *job = context;
     const struct version *version = &all.versions[job->version];
     if (effect->result.err != ERR_OK) { /* removed meanwhile and purged */
-        if (job->must_succeed)
+        if (job->must_succeed && !is_chunk_given_up(place_of_key(job->key), effect->result.err))
             world_fail(all.world, "a chunk of version %u of %s cannot be read: %s", job->version,
                        key_name(job->key), err_name(effect->result.err));
         finish(job);
@@ -470,10 +478,10 @@ static void version_read(void *context, const struct cl_effect *effect)
     struct job *job = context;
     const struct cl_result *result = &effect->result;
     const struct version *version = &all.versions[job->version];
-    uint64_t return_at = ++all.stamp;
+    uint64_t return_at = world_stamp(all.world);
     if (result->err == ERR_NO_KEY && !version->is_marker) {
         if (must_be_there(version, job->call_at, return_at))
-            judge_fail(all.world, "%s: version %u is not there", key_name(job->key), job->version);
+            fail(version, version->called, "is not there");
     } else if (result->err == ERR_OK) {
         judge_gone(job->version, job->call_at);
         if (version->is_marker || result->checksum != version->checksum)
@@ -523,12 +531,11 @@ static void newest_read(void *context, const struct cl_effect *effect)
 {
     struct job *job = context;
     const struct cl_result *result = &effect->result;
-    uint64_t return_at = ++all.stamp;
+    uint64_t return_at = world_stamp(all.world);
     const struct version *sure = newest_sure(job->key, job->call_at, return_at);
     if (result->err == ERR_NO_KEY) {
         if (sure != NULL && !sure->is_marker && !may_be_hidden(sure, return_at))
-            judge_fail(all.world, "%s is not there, and version %u was not deleted",
-                       key_name(job->key), (unsigned)(sure - all.versions));
+            fail(sure, sure->called, "was not deleted, and its key is not there");
         finish(job);
         return;
     }
@@ -547,7 +554,7 @@ static void newest_read(void *context, const struct cl_effect *effect)
     const struct version *version = &all.versions[job->version];
     judge_gone(job->version, job->call_at);
     if (sure != NULL && version->returned != 0 && origin_compare(version->made, sure->made) < 0)
-        judge_fail(all.world, "%s shows version %u, though version %u is newer", key_name(job->key),
+        world_fail(all.world, "%s shows version %u, though version %u is newer", key_name(job->key),
                    job->version, (unsigned)(sure - all.versions));
     read_object(job, result);
 }
@@ -569,11 +576,10 @@ static void judge_list(const struct job *job, uint64_t return_at)
         for (uint32_t k = 0; k < job->seen_count; k++)
             times += job->seen[k] == i ? 1 : 0;
         if (times > 1)
-            judge_fail(all.world, "%s: version %u is listed %u times",
-                       key_name(all.versions[i].key), i, times);
+            fail(&all.versions[i], all.versions[i].called, "is listed twice");
         if (times == 0 && must_be_there(&all.versions[i], job->call_at, return_at) &&
             !workload_list_may_lack(all.world, job->called_us))
-            judge_fail(all.world, "%s: version %u is not listed", key_name(all.versions[i].key), i);
+            fail(&all.versions[i], all.versions[i].called, "is not listed");
         if (times > 0)
             judge_gone(i, job->call_at);
     }
@@ -625,7 +631,7 @@ static void page_done(void *context, const struct cl_effect *effect)
         next_page(job, last->multi);
         return;
     }
-    judge_list(job, ++all.stamp);
+    judge_list(job, world_stamp(all.world));
     finish(job);
 }
 
@@ -664,7 +670,7 @@ static void begin_now(struct world *world, void *subject, uint64_t number)
     }
     all.under_way++;
     job->key = (uint32_t)draw(0, KEYS - 1);
-    job->call_at = ++all.stamp;
+    job->call_at = world_stamp(all.world);
     uint64_t choice = draw(0, 31);
     if (choice < 12)
         begin_put(job);
@@ -773,7 +779,7 @@ static struct job *last_job(void)
 {
     struct job *job = mem_calloc(1, sizeof *job);
     job->must_succeed = true;
-    job->call_at = ++all.stamp;
+    job->call_at = world_stamp(all.world);
     all.under_way++;
     return job;
 }

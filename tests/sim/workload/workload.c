@@ -32,6 +32,7 @@ struct key {
 struct value {
     uint32_t number;
     uint32_t key;
+    uint64_t made_us;
     struct buf *bytes;
     uint64_t checksum;
     struct origin version; /* none: not known */
@@ -66,7 +67,6 @@ struct workload {
     uint32_t values_count;
     uint32_t values_capacity;
     struct map by_checksum;
-    uint64_t stamp; /* orders calls and returns */
     uint32_t under_way;
     uint32_t prepared;
     bool is_running;
@@ -130,6 +130,11 @@ static uint64_t draw(struct workload *workload, uint64_t low, uint64_t high)
     return prng_between(&workload->world->work_prng, low, high);
 }
 
+static struct place place_of_key(const struct workload *workload, uint32_t key)
+{
+    return place_of("sim", slice_of_text(workload->keys[key].history.name));
+}
+
 /* ---- values ---- */
 
 /* No two values are equal: each begins with its number. */
@@ -144,6 +149,7 @@ static struct value *value_new(struct workload *workload, uint32_t key, size_t b
     struct value *value = mem_calloc(1, sizeof *value);
     value->number = workload->values_count;
     value->key = key;
+    value->made_us = workload->world->now_us;
     value->bytes = buf_new(bytes);
     uint8_t *data = value->bytes->data;
     for (size_t i = 0; i < bytes && i < 256; i++)
@@ -161,10 +167,10 @@ static struct value *value_new(struct workload *workload, uint32_t key, size_t b
 static void note_version(struct workload *workload, struct value *value, struct origin version)
 {
     if (!origin_is_none(value->version) && origin_compare(value->version, version) != 0)
-        judge_fail(workload->world, "value %u was seen as version %llu.%llu and %llu.%llu",
-                   value->number, (unsigned long long)value->version.epoch,
-                   (unsigned long long)value->version.lsn, (unsigned long long)version.epoch,
-                   (unsigned long long)version.lsn);
+        judge_fail(workload->world, place_of_key(workload, value->key), value->made_us,
+                   "value %u was seen as version %llu.%llu and %llu.%llu", value->number,
+                   (unsigned long long)value->version.epoch, (unsigned long long)value->version.lsn,
+                   (unsigned long long)version.epoch, (unsigned long long)version.lsn);
     value->version = version;
     struct key *key = &workload->keys[value->key];
     key->last_version = version;
@@ -297,7 +303,8 @@ static void chunk_done(void *context, const struct cl_effect *effect)
     const struct buf *bytes = effect->message.payload;
     if (effect->result.err != ERR_OK) {
         /* Replaced meanwhile and purged, or the deadline: the read itself stands. */
-        if (work->must_succeed)
+        if (work->must_succeed &&
+            !is_chunk_given_up(place_of_key(work->workload, work->key), effect->result.err))
             world_fail(world, "a chunk of %s cannot be read: %s",
                        work->workload->keys[work->key].history.name, err_name(effect->result.err));
         finish(work, true);
@@ -356,7 +363,7 @@ static void get_done(void *context, const struct cl_effect *effect)
     struct work *work = context;
     struct workload *workload = work->workload;
     const struct cl_result *result = &effect->result;
-    work->op.return_at = ++workload->stamp;
+    work->op.return_at = world_stamp(workload->world);
     work->op.outcome = LINEAR_DONE;
     if (result->err == ERR_NO_KEY) {
         finish(work, true);
@@ -411,7 +418,7 @@ static void list_done(void *context, const struct cl_effect *effect)
     struct work *work = context;
     struct workload *workload = work->workload;
     const struct cl_result *result = &effect->result;
-    work->op.return_at = ++workload->stamp;
+    work->op.return_at = world_stamp(workload->world);
     work->op.kind = LINEAR_READ;
     work->op.outcome = LINEAR_DONE;
     for (uint32_t k = 0; k < workload->keys_count && result->err == ERR_OK; k++) {
@@ -452,7 +459,7 @@ static void update_done(void *context, const struct cl_effect *effect)
     struct work *work = context;
     struct workload *workload = work->workload;
     const struct cl_result *result = &effect->result;
-    work->op.return_at = ++workload->stamp;
+    work->op.return_at = world_stamp(workload->world);
     bool is_history = true;
     switch ((int)result->err) {
     case ERR_OK:
@@ -483,7 +490,9 @@ static void update_done(void *context, const struct cl_effect *effect)
             world_fail(workload->world, "a full disk refuses a deletion: %s", result->text);
         world_trace(workload->world, "%s: value %u failed: %s", work->client->name, work->op.value,
                     err_name(result->err));
-        is_history = false;
+        /* Unless it did, in a history that was given up meanwhile. */
+        work->op.outcome = LINEAR_UNKNOWN;
+        is_history = restarted_since(place_of_key(workload, work->key), work->op.call_at);
         break;
     }
     finish(work, is_history);
@@ -491,7 +500,7 @@ static void update_done(void *context, const struct cl_effect *effect)
 
 static void publish(struct work *work)
 {
-    work->op.call_at = ++work->workload->stamp;
+    work->op.call_at = world_stamp(work->workload->world);
     work->submit.key = key_slice(work);
     work->submit.condition = work->op.condition;
     submit(work, update_done);
@@ -640,7 +649,7 @@ static void begin_now(struct world *world, void *subject, uint64_t number)
     }
     workload->under_way++;
     work->key = (uint32_t)draw(workload, 0, workload->keys_count - 1);
-    work->op = (struct linear_op){.call_at = ++workload->stamp};
+    work->op = (struct linear_op){.call_at = world_stamp(workload->world)};
     uint64_t choice = draw(workload, 0, 19);
     if (choice < 8)
         begin_read(work);
@@ -706,8 +715,6 @@ bool workload_is_idle(const struct workload *workload)
 void workload_read_all(struct workload *workload)
 {
     archive_read_all();
-    if (workload->world->may_lack_chunks)
-        return;
     multi_read_all();
     versions_read_all();
     topic_read_all();
@@ -715,7 +722,7 @@ void workload_read_all(struct workload *workload)
         struct work *work = work_new(workload, 1);
         work->must_succeed = true;
         workload->under_way++;
-        work->op = (struct linear_op){.call_at = ++workload->stamp};
+        work->op = (struct linear_op){.call_at = world_stamp(workload->world)};
         work->key = k % workload->keys_count;
         if (k == workload->keys_count)
             begin_list(work);
@@ -782,10 +789,9 @@ static struct origin version_of(const void *context, uint32_t value)
 
 void workload_check(struct workload *workload)
 {
-    if (workload->world->has_lost_updates)
-        return;
     for (uint32_t k = 0; k < workload->keys_count && !workload->world->failed; k++)
-        history_check(workload->world, &workload->keys[k].history, version_of, workload);
+        history_check(workload->world, place_of_key(workload, k), &workload->keys[k].history,
+                      version_of, workload);
     multi_check();
     topic_check();
 }

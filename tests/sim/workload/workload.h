@@ -3,6 +3,7 @@
 #define CATENA_TESTS_SIM_WORKLOAD_H
 
 #include "client/core/cl_core.h"
+#include "tests/sim/check/restarts.h"
 #include "tests/sim/sim.h"
 
 struct workload_counts {
@@ -28,9 +29,6 @@ void workload_end(struct workload *workload);
 bool workload_is_idle(const struct workload *workload);
 /* Reads every key once more; these reads have to succeed. */
 void workload_read_all(struct workload *workload);
-/* A history is wrong: fails the world, unless an operator has given up acknowledged updates. */
-#define judge_fail(world, ...)                                                                     \
-    ((world)->has_lost_updates ? (void)0 : world_fail(world, __VA_ARGS__))
 /* One operation of a bucket's life, counted in the ledger. */
 void workload_count(struct world *world, const struct cl_submit *submit, uint32_t chain,
                     uint64_t called_us);
