@@ -28,7 +28,7 @@ endif()
 add_test(NAME sim COMMAND catena-sim ${suite})
 set_tests_properties(sim PROPERTIES TIMEOUT 600 LABELS sim COST 1000)
 # Worlds in which a resync never began, and a chain halted, after chain-restart-from, and one in which a split copied
-# a corrupt record. They are not among the regressions of main.c, which get no splits or events.
+# a corrupt record. They are not among the regressions of seeds.c, which get no splits or events.
 # In 4207355572 and 4207356030 an old answer extended a leader's lease, and a replica waited too long for its
 # next verification.
 # In 8100100671 the node of a chain-restart-from dies before its row is active, and the only member comes back.

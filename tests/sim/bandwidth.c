@@ -127,7 +127,7 @@ void bandwidth_signs(const struct sim_process *node, struct cn_link ret_links[SI
                      uint64_t ret_return_paths[SIM_NODES_MAX + 1])
 {
     const struct world *world = node->world;
-    for (unsigned id = 0; id <= SIM_NODES_MAX; id++) {
+    for (unsigned id = 0; id <= world->options.nodes; id++) {
         ret_links[id] = (struct cn_link){UINT64_MAX, UINT64_MAX, UINT64_MAX};
         ret_return_paths[id] = 0;
     }
@@ -148,7 +148,7 @@ void bandwidth_signs(const struct sim_process *node, struct cn_link ret_links[SI
         else if (conn->is_accepted && side->heard_us != 0 && conn->id > ret_return_paths[peer->id])
             ret_return_paths[peer->id] = conn->id;
     }
-    for (unsigned id = 1; id <= SIM_NODES_MAX; id++)
+    for (unsigned id = 1; id <= world->options.nodes; id++)
         if (ret_links[id].behind_ago_us >= RETURN_PATH_US)
             ret_return_paths[id] = 0;
 }

@@ -3,6 +3,7 @@
  * base/kv.h allows. */
 #include "base/buf.h"
 #include "base/contract.h"
+#include "tests/sim/deletion/deletions.h"
 #include "tests/sim/sim.h"
 
 struct disk_write {
@@ -181,8 +182,22 @@ static void write_group(struct sim_disk *disk)
                    group_written, disk, ++disk->group);
 }
 
+struct kv_memory *disk_preview(const struct sim_disk *disk)
+{
+    struct kv_memory *copy = kv_memory_clone(disk->store);
+    kv_memory_mend(copy);
+    LIST_FOREACH (node, &disk->queue) {
+        const struct kv_batch *batch = CONTAINER_OF(node, struct disk_write, node)->batch;
+        enum err err = batch == NULL ? ERR_OK : kv_memory_apply(copy, batch);
+        PRE(err == ERR_OK);
+    }
+    return copy;
+}
+
 void disk_write(struct sim_disk *disk, uint64_t token, struct kv_batch *batch, bool sync)
 {
+    if (disk->process->kind == SIM_NODE)
+        deletions_judge(disk->process, batch);
     struct disk_write *write = mem_calloc(1, sizeof *write);
     write->token = token;
     write->batch = batch;

@@ -3,13 +3,7 @@
 #include "chainnode/core/cn_core.h"
 #include "config_master/core/state/cm_state.h"
 
-enum {
-    REPLICA_BYTES = 1 << 20,
-    CHAINS_MAX = 64,
-    CROWDED_US = 2000000,
-    STEP_US = 20000,
-    PATIENCE_US = 120000000
-};
+enum { REPLICA_BYTES = 1 << 20, CROWDED_US = 2000000, STEP_US = 20000, PATIENCE_US = 120000000 };
 
 static uint64_t mix(const struct world *world, uint64_t number)
 {
@@ -20,6 +14,8 @@ static uint64_t mix(const struct world *world, uint64_t number)
 
 static uint32_t host_of(const struct world *world, uint32_t node)
 {
+    if (world->options.disks_per_host > 0)
+        return (node - 1) / world->options.disks_per_host;
     return node % (2 + (uint32_t)(mix(world, 0) % 2));
 }
 
@@ -30,12 +26,19 @@ static bool is_crowded(const struct world *world, uint32_t node)
     return node == world->crowded_node || (has_faults && mix(world, period << 8 | node) % 5 == 0);
 }
 
+void hosts_place(struct sim_process *node)
+{
+    uint32_t disks = node->world->options.disks_per_host;
+    if (disks > 0)
+        node->host -= (node->id - 1) % disks;
+}
+
 void hosts_report(struct sim_process *node, struct wire_heartbeat *beat)
 {
-    static const char *const names[] = {"a", "b", "c"};
+    static const char *const names[] = {"a", "b", "c", "d", "e", "f"};
     const struct world *world = node->world;
     uint64_t replicas = beat->old_copies;
-    for (uint32_t chain = 0; chain < CHAINS_MAX; chain++) {
+    for (uint32_t chain = 0; chain < SIM_CHAINS_MAX; chain++) {
         struct cn_chain_view view;
         if (cn_core_view(sim_node_core(node), chain, &view) && view.role != CN_ROLE_NONE)
             replicas++;

@@ -7,6 +7,8 @@
 
 #include "tests/sim/sim.h"
 
+/* In a large world, the nodes of a host also share its link, its partitions and its power. */
+void hosts_place(struct sim_process *node);
 /* Adds what the node's driver knows to its heartbeat. */
 void hosts_report(struct sim_process *node, struct wire_heartbeat *beat);
 /* For a healed world. Fails it unless all chains spread over the hosts, and a replica leaves a disk

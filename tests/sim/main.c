@@ -14,9 +14,12 @@
 #include "config_master/core/state/cm_state.h"
 #include "tests/lib/kv_tree.h"
 #include "tests/sim/coding/coding.h"
+#include "tests/sim/deletion/deletions.h"
 #include "tests/sim/event/events.h"
+#include "tests/sim/fault/faults.h"
 #include "tests/sim/hosts.h"
 #include "tests/sim/ledger.h"
+#include "tests/sim/seeds.h"
 #include "tests/sim/workload/topic.h"
 #include "tests/sim/workload/workload.h"
 
@@ -32,10 +35,16 @@ enum {
 /* Of everything that this program has run. */
 static struct ledger ledger;
 static struct coverage coverage;
+static struct deletion_counts deletions;
+static struct {
+    uint64_t worlds;
+    uint64_t restarted; /* those of them in which a chain was restarted */
+    uint64_t operations;
+    uint64_t excused; /* those of them that a restart of their chain overlapped */
+} judged;
 
 /* What the command line says in place of the seed; 0: nothing. */
 static struct sim_options wanted;
-static bool wants_coding;
 
 struct outcome {
     bool failed;
@@ -47,6 +56,7 @@ struct outcome {
     uint32_t restarts;
     uint64_t operations;
     uint64_t operations_judged;
+    uint64_t deletions;
     struct workload_counts counts;
 };
 
@@ -111,7 +121,7 @@ static bool heals(struct world *world)
     if (!run_until(world, is_quiet, QUIET_US) &&
         !(faults_restart_blocked(world) && run_until(world, is_quiet, QUIET_US)))
         return false;
-    if (!events_include(COVERAGE_CORRUPTION) && !stripes_need_scrub())
+    if (!events_include(COVERAGE_CORRUPTION) && !corruption_has_struck() && !stripes_need_scrub())
         return true;
     corruption_scrub_all(world);
     return run_until(world, is_repaired, QUIET_US);
@@ -142,6 +152,16 @@ static uint64_t reading_us(void)
     return any_may_lack_chunks() ? 6 * QUIET_US : QUIET_US;
 }
 
+static void await_giving_up(struct world *world)
+{
+    uint64_t end = world->now_us + QUIET_US;
+    while (!world->failed && restarts_count() > 0 && !give_up_lost_data(world)) {
+        if (world->now_us > end)
+            world_fail(world, "what a restart has lost cannot be given up");
+        world_run_until(world, world->now_us + CODING_POLL_US);
+    }
+}
+
 static void await_coding(struct world *world)
 {
     uint64_t end = world->now_us + QUIET_US;
@@ -150,8 +170,7 @@ static void await_coding(struct world *world)
             world_fail(world, "coding does not come to rest: %s", text_cstr(&missing));
         coding_drop_unfit_policies(world);
         coding_remove_nodes_again(world);
-        for (uint32_t id = 1; restarts_count() > 0 && id <= world->options.nodes; id++)
-            sim_node_mark_recovered(process_find(world, SIM_NODE, id));
+        (void)give_up_lost_data(world);
         world_run_until(world, world->now_us + CODING_POLL_US);
     }
 }
@@ -205,9 +224,16 @@ static void live(struct world *world, struct outcome *outcome)
     coding_note_outdated_stubs(world);
     if (world->options.hosts)
         hosts_verify(world);
+    if (!world->failed && world->options.disks_per_host > 0 && !fault_reboot_is_calm(world))
+        world_fail(world, "R156: a host that reboots loses a slot");
+    if (run_until(world, is_quiet, QUIET_US))
+        fault_donors_leave(world);
+    else
+        world_fail(world, "the cluster is not quiet again: %s", text_cstr(&missing));
     workload_read_all(world->workload);
     if (!run_until(world, is_idle, reading_us()))
         world_fail(world, "the last reads are under way for ever");
+    await_giving_up(world);
     coding_end_grace(world);
     snapshots_delete_all();
     if (!run_until(world, is_idle, QUIET_US))
@@ -234,6 +260,7 @@ static struct outcome run_world(const struct sim_options *options)
     world->ledger = &ledger;
     agreement_init(world);
     restarts_init(world);
+    deletions_init(world);
     events_init(world);
     stripes_init(world);
     live(world, &outcome);
@@ -254,106 +281,12 @@ static struct outcome run_world(const struct sim_options *options)
     workload_free(workload);
     events_release(&coverage);
     restarts_release();
+    outcome.deletions = deletions_release(&deletions);
+    judged.worlds += outcome.operations_judged > 0;
+    judged.restarted += outcome.restarts > 0;
+    judged.operations += outcome.operations;
+    judged.excused += outcome.operations - outcome.operations_judged;
     return outcome;
-}
-
-/* Seeds on which a defect was found, in the simulator or in a core: never again. */
-static const uint64_t regressions[] = {
-    5,      /* a master without a map spun when the watch of a client without one ran out */
-    1154,   /* R37: a bucket was deleted while a removal was decided and its head had left */
-    2195,   /* D11: a restarted master refused replaced masters by the identities of its snapshot */
-    70265,  /* R32: a late copy of an order to remove a master was obeyed while another one was gone
-             */
-    260518, /* R32: a late copy of an order removed a master that had been added again */
-    238991, /* R37: a head that had its row from a peer put into a bucket that was gone */
-    64072,  /* D3: an order to purge that came with a copy ran before its entry was applied */
-    100002790, /* D14: a dead member's last heartbeat activated the row in which it was alone */
-    400003221, /* D16: leaders that followed each other fast left no mark of what was committed */
-    400003475, /* a chunk in an undecided entry was deleted before a joiner had been sent it */
-    3015157,   /* R28: a member that had left was named again, without what it had sent on */
-    880985416, /* R37: a head that acknowledged an older map than it had got deltas of no use to it
-                */
-    72001376,  /* R26: a joiner kept chunks that its store did not show while it was copied to */
-};
-
-/* They are about what happened then. */
-static bool is_regression(uint64_t seed)
-{
-    for (size_t i = 0; i < ARRAY_COUNT(regressions); i++)
-        if (regressions[i] == seed)
-            return true;
-    return false;
-}
-
-/* In none of the worlds that CMakeLists.txt pins. */
-static bool has_snapshots(uint64_t seed)
-{
-    uint64_t end = topic_of_seed(seed) == &topic_transactions ? 30 : 20;
-    return seed % 41 >= 10 && seed % 41 < end && !is_regression(seed);
-}
-
-/* In none of the worlds that were pinned without it. Half of them get one more node, and about half
- * keep a node to spare. */
-static void choose_coding(struct sim_options *options)
-{
-    uint64_t seed = options->seed;
-    if (!wants_coding && (seed % 53 < 35 || is_regression(seed)))
-        return;
-    if (wanted.nodes == 0 && seed / 13 % 2 == 0)
-        options->nodes++;
-    options->coding_width = options->nodes - (options->nodes > 3 && seed % 7 < 4 ? 1 : 0);
-}
-
-static struct sim_options options_of(uint64_t seed, uint64_t ticks)
-{
-    /* The shape of the cluster follows from the seed too. */
-    static const uint32_t sessions[] = {0, 0, 0, 4, 2};
-    struct sim_options options = {
-        .seed = seed,
-        .duration_us = ticks * 1000,
-        .founders = 3,
-        .nodes = 3 + (uint32_t)(seed % 3),
-        .clients = 2 + (uint32_t)(seed / 3 % 2),
-        .chains = 2 + (uint32_t)(seed / 7 % 3),
-        .replicas = seed % 5 == 0 ? 2 : 3,
-        .sessions_max = sessions[seed / 11 % 5],
-        .check = true,
-        .check_every = wanted.check_every == 0 ? 1 : wanted.check_every,
-    };
-    options.is_mute = wanted.is_mute;
-    options.drains = wanted.drains;
-    options.stops = wanted.stops;
-    options.splits = wanted.splits;
-    options.versions = wanted.versions || (seed % 3 == 1 && !is_regression(seed));
-    options.readers = wanted.readers;
-    options.alone = wanted.alone;
-    options.hosts = wanted.hosts || (seed % 67 < 21 && !is_regression(seed));
-    options.topic =
-        wanted.topic != NULL || is_regression(seed) ? wanted.topic : topic_of_seed(seed);
-    options.short_history = options.topic != NULL && seed % 23 < 10;
-    options.snapshots = wanted.snapshots || has_snapshots(seed);
-    options.events = wanted.events;
-    if (wanted.events == 0 && seed % 29 < 9 && !is_regression(seed))
-        options.events = COVERAGE_ALL_EVENTS;
-    options.corrupt_records = wanted.corrupt_records;
-    options.masters = options.founders + (uint32_t)(seed / 5 % 2);
-    if (wanted.masters > 0)
-        options.masters = options.founders = wanted.masters;
-    if (wanted.nodes > 0)
-        options.nodes = wanted.nodes;
-    if (wanted.clients > 0)
-        options.clients = wanted.clients;
-    options.narrow = wanted.narrow || (seed % 59 >= 10 && seed % 59 < 17 && !is_regression(seed));
-    options.bad_reads =
-        wanted.bad_reads || (seed % 79 >= 43 && seed % 79 < 56 && !is_regression(seed));
-    options.overload = wanted.overload;
-    if (options.overload) { /* their operators stop nodes, or move replicas */
-        options.events = 0;
-        options.hosts = false;
-        return options;
-    }
-    choose_coding(&options);
-    return options;
 }
 
 static bool report(const struct sim_options *options, const struct outcome *outcome)
@@ -361,7 +294,7 @@ static bool report(const struct sim_options *options, const struct outcome *outc
     (void)printf(
         "seed=%llu hash=%016llx nodes=%u chains=%u replicas=%u steps=%llu reads=%llu "
         "lists=%llu abandoned=%llu buckets=%llu acknowledged=%llu refused=%llu unknown=%llu "
-        "failed=%llu stripes=%llu quiet_ms=%llu restarts=%u judged=%llu/%llu "
+        "failed=%llu stripes=%llu quiet_ms=%llu deletions=%llu restarts=%u judged=%llu/%llu "
         "%s%s\n",
         (unsigned long long)options->seed, (unsigned long long)outcome->trace_hash, options->nodes,
         options->chains, options->replicas, (unsigned long long)outcome->steps,
@@ -370,16 +303,16 @@ static bool report(const struct sim_options *options, const struct outcome *outc
         (unsigned long long)outcome->counts.done, (unsigned long long)outcome->counts.refused,
         (unsigned long long)outcome->counts.unknown, (unsigned long long)outcome->counts.failed,
         (unsigned long long)outcome->stripes, (unsigned long long)(outcome->quiet_after_us / 1000),
-        outcome->restarts, (unsigned long long)outcome->operations_judged,
-        (unsigned long long)outcome->operations, outcome->failed ? "FAILED: " : "ok",
-        outcome->failed ? outcome->failure : "");
+        (unsigned long long)outcome->deletions, outcome->restarts,
+        (unsigned long long)outcome->operations_judged, (unsigned long long)outcome->operations,
+        outcome->failed ? "FAILED: " : "ok", outcome->failed ? outcome->failure : "");
     (void)fflush(stdout);
     return !outcome->failed;
 }
 
 static bool run_seed(uint64_t seed, uint64_t ticks, bool print)
 {
-    struct sim_options options = options_of(seed, ticks);
+    struct sim_options options = choose_options(&wanted, seed, ticks);
     options.print = print;
     struct outcome outcome = run_world(&options);
     return report(&options, &outcome);
@@ -395,7 +328,7 @@ static uint64_t seconds(void)
 /* The same seed tells the same story twice. */
 static bool replays(uint64_t seed, uint64_t ticks)
 {
-    struct sim_options options = options_of(seed, ticks);
+    struct sim_options options = choose_options(&wanted, seed, ticks);
     struct outcome first = run_world(&options);
     struct outcome second = run_world(&options);
     (void)printf("replay of seed=%llu: %016llx %016llx\n", (unsigned long long)seed,
@@ -409,8 +342,8 @@ static bool run_fixed(uint64_t start, uint64_t budget_s, uint64_t ticks)
 {
     uint64_t until = start + (budget_s < FIXED_SECONDS ? budget_s : FIXED_SECONDS);
     bool good = replays(1, ticks / 4);
-    for (size_t i = 0; good && i < ARRAY_COUNT(regressions); i++)
-        good = run_seed(regressions[i], ticks, false);
+    for (size_t i = 0; good && regression_seed(i) != 0; i++)
+        good = run_seed(regression_seed(i), ticks, false);
     for (uint64_t seed = 1; good && (seed <= FIXED_SEEDS || seconds() < until); seed++)
         good = run_seed(seed, ticks, false);
     return good;
@@ -434,6 +367,22 @@ static void print_resyncs(void)
     (void)printf("\n");
 }
 
+static void print_judged(FILE *file)
+{
+    (void)fprintf(file, "deletions judged:");
+    for (enum deletion_kind kind = 0; kind < DELETION_KINDS; kind++)
+        (void)fprintf(file, " %s %llu", deletion_kind_name(kind),
+                      (unsigned long long)deletions.judged[kind]);
+    (void)fprintf(file, "; %llu of them were still referenced\n",
+                  (unsigned long long)deletions.referenced);
+    (void)fprintf(file,
+                  "histories judged: in %llu of %llu worlds, %llu of them with a chain restart; "
+                  "%llu of %llu operations overlapped a restart of their chain\n",
+                  (unsigned long long)judged.worlds, (unsigned long long)ledger.worlds,
+                  (unsigned long long)judged.restarted, (unsigned long long)judged.excused,
+                  (unsigned long long)judged.operations);
+}
+
 static int run_suite(uint64_t budget_s, uint64_t ticks, uint64_t first)
 {
     uint64_t start = seconds();
@@ -448,6 +397,7 @@ static int run_suite(uint64_t budget_s, uint64_t ticks, uint64_t first)
     if (good)
         print_coverage();
     print_resyncs();
+    print_judged(stdout);
     (void)printf("%llu worlds, %llu simulated seconds in %llu s: %s\n",
                  (unsigned long long)ledger.worlds,
                  (unsigned long long)(ledger.simulated_us / 1000000),
@@ -462,6 +412,7 @@ static int run_many(uint64_t first, uint64_t count, uint64_t ticks)
     bool good = true;
     for (uint64_t seed = first; good && seed - first < count; seed++)
         good = run_seed(seed, ticks, false);
+    print_judged(stderr); /* the standard output has one line for each world */
     return good ? EXIT_SUCCESS : EXIT_FAILURE;
 }
 
@@ -577,6 +528,8 @@ static int usage(void)
         "     --versions: a bucket keeps versions in every world\n"
         "     --snapshots: buckets get snapshots in every world\n"
         "     --coding: buckets are erasure-coded in every world\n"
+        "     --large 4+2|8+2|12+4: every world has the hosts and disks for that shape\n"
+        "     --donors: removed disks return in every world that drains a node\n"
         "     --topic retention|history|locks|appends|imports|transactions: that workload\n"
         "       in every world\n"
         "     --ledger FILE: append what was hit by what\n"
@@ -675,7 +628,11 @@ int main(int argc, char **argv)
         else if (strcmp(argv[i], "--snapshots") == 0)
             wanted.snapshots = true;
         else if (strcmp(argv[i], "--coding") == 0)
-            wants_coding = true;
+            wanted.coding_width = 1;
+        else if (strcmp(argv[i], "--donors") == 0)
+            wanted.donors = true;
+        else if (strcmp(argv[i], "--large") == 0 && is_large_shape(value))
+            wanted.shape = argv[++i];
         else if (strcmp(argv[i], "--readers") == 0)
             wanted.readers = true;
         else if (strcmp(argv[i], "--alone") == 0)

@@ -27,11 +27,10 @@
 
 enum {
     SIM_MASTERS_MAX = 5,
-    SIM_NODES_MAX = 8,
+    SIM_NODES_MAX = 18,
     SIM_CLIENTS_MAX = 8,
     SIM_PROCESSES_MAX =
         SIM_MASTERS_MAX + 2 * SIM_NODES_MAX + SIM_CLIENTS_MAX + 1, /* a topic's own client */
-    SIM_RUNS = 32, /* at least as many: a bit for each fits a word */
     SIM_LINKS_MAX = 64,
     SIM_ADDRESS_BYTES = 32,
     SIM_CHAINS_MAX = 8,
@@ -78,6 +77,7 @@ struct sim_options {
     bool versions;         /* D47: a bucket keeps versions */
     bool alone;            /* R52: no master reaches a client, whatever the seed says */
     bool hosts;            /* R71, R72: nodes share hosts and have unequal disks (hosts.h) */
+    bool donors;           /* R148: removed disks return, whatever the seed says */
     bool narrow;           /* links are narrow now and then (bandwidth.c) */
     bool overload;         /* they always are, and there is no other fault */
     bool bad_reads;        /* R131, R132: reads of nodes fail (fault_reads.h) */
@@ -88,6 +88,10 @@ struct sim_options {
     bool short_history;        /* R56: nodes keep few changes, and not for long */
 
     uint32_t coding_width; /* the most fragments that a stripe gets; 0: no bucket is coded */
+
+    /* Of a large world, which is made for one wide shape; otherwise 0 and NULL. */
+    uint32_t disks_per_host;
+    const char *shape;
 
     uint32_t events;      /* the set that the world draws its pair from (events.h); 0: no pair */
     bool corrupt_records; /* records in use get corrupt too, or unreadable */
@@ -125,7 +129,7 @@ struct world {
     size_t heap_capacity;
     struct sim_process *runner; /* the first to run, NULL: none is planned */
     /* When each process is planned to run; UINT64_MAX: it is not, or there is none. */
-    uint64_t runs_us[SIM_RUNS];
+    uint64_t runs_us[SIM_PROCESSES_MAX];
     struct prng prng;      /* network, disks, faults */
     struct prng work_prng; /* workload */
     struct sim_process *processes[SIM_PROCESSES_MAX];
@@ -260,10 +264,12 @@ struct sim_process {
     uint64_t clock_base_us;  /* world's time at which ... */
     uint64_t clock_local_us; /* ... the local clock showed this */
     uint64_t ran_at_us;
-    uint32_t ran_there; /* times at the same moment */
-    bool is_retired;    /* does not come back when the faults end */
-    bool is_held;       /* an event keeps it down, until fault_release() */
-    bool doomed;        /* dies before it does anything else */
+    uint32_t ran_there;  /* times at the same moment */
+    bool is_retired;     /* does not come back when the faults end */
+    bool is_donor;       /* it is retired, and runs all the same (fault_donors.c) */
+    bool is_standing_by; /* the masters have told this donor to */
+    bool is_held;        /* an event keeps it down, until fault_release() */
+    bool doomed;         /* dies before it does anything else */
     bool doomed_with_host;
     uint64_t local_us; /* of the batch in progress */
     struct sim_link links[SIM_LINKS_MAX];
@@ -346,6 +352,9 @@ void disk_free(struct sim_disk *disk);
 struct kv_memory *disk_store(struct sim_disk *disk);
 /* Takes the batch over; ITEM_STORED follows. */
 void disk_write(struct sim_disk *disk, uint64_t token, struct kv_batch *batch, bool sync);
+/* A copy of what it will hold once its queue is written, in which no scan ends early. The caller
+ * frees it. */
+struct kv_memory *disk_preview(const struct sim_disk *disk);
 /* Loses a suffix of what was not synced. Call when the process dies. */
 void disk_crash(struct sim_disk *disk);
 void disk_set_latency(struct sim_disk *disk, uint64_t min_us, uint64_t max_us);
@@ -373,6 +382,8 @@ struct sim_disk *sim_master_disk(const struct sim_process *process);
 const struct server *sim_master_server(const struct sim_process *process);
 struct sim_disk *sim_node_disk(const struct sim_process *process);
 struct kv_memory *sim_node_store(struct world *world, uint32_t id);
+/* The node whose disk it has: its own id, unless the two are swapped. */
+uint32_t sim_node_identity(const struct sim_process *process);
 /* Whether that disk is in the node, and is not about to be wiped. */
 bool sim_node_has_disk(const struct sim_process *process, const struct uuid *disk);
 const struct cn_core *sim_node_core(const struct sim_process *process);
@@ -390,12 +401,15 @@ bool sim_node_is_full(const struct sim_process *process);
 /* It reads all its chains with their values, then its fragments. A restart ends that. */
 void sim_node_scrub(struct sim_process *process);
 bool sim_node_is_scrubbing(const struct sim_process *process);
-/* An operator declares its set-aside copies recovered, so they hold back no fragments (R100). */
-void sim_node_mark_recovered(struct sim_process *process);
+/* From an operator, who does not wait for the answer. */
+void sim_node_request(struct sim_process *process, const struct wire_message *message);
 /* An empty disk, waiting to be added; the master is down. */
 void sim_master_lose_disk(struct sim_process *process);
 /* The worker died: the supervisor tells every master until one confirms. */
 void sim_supervisor_mourn(struct sim_process *process, const struct wire_hello *worker);
+
+/* The worker that it mourns was told to stop (R156). */
+void sim_supervisor_call_clean(struct sim_process *process);
 
 struct cl_submit;
 struct cl_effect;

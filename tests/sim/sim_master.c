@@ -22,16 +22,18 @@ struct sim_master {
     struct sim_restorer *restorer;         /* runs in place of the server */
 };
 
-/* D35: in most worlds data moves at once, as in those that main.c names as regressions; in others a
- * little later, or not before the world ends. */
-static uint64_t patience_us(uint64_t seed)
+/* D35: in most worlds data moves at once, as in those that seeds.c names as regressions; in others
+ * a little later, or not before the world ends. */
+static uint64_t patience_us(const struct sim_options *options)
 {
     static const uint64_t after_us[19] = {
         [0] = 3000000,    [1] = 3000000,    [6] = 3000000,    [7] = 3000000,
         [8] = 3000000,    [11] = 3000000,   [12] = 300000000, [13] = 300000000,
         [15] = 300000000, [16] = 300000000, [17] = 300000000, [18] = 300000000,
     };
-    return after_us[seed % ARRAY_COUNT(after_us)];
+    uint64_t us = after_us[options->seed % ARRAY_COUNT(after_us)];
+    /* Without any patience, no host is waited for either (R156). */
+    return us == 0 && options->disks_per_host > 0 ? 3000000 : us;
 }
 
 static struct server_options options_of(const struct sim_master *master)
@@ -57,7 +59,8 @@ static struct server_options options_of(const struct sim_master *master)
                .election_min_us = 300000,
                .drift_ppm = 1000,
                .restart_grace_us = 500000,
-               .replace_after_us = patience_us(process->world->options.seed),
+               .replace_after_us = patience_us(&process->world->options),
+               .return_wait_us = process->world->options.disks_per_host > 0 ? 12000000 : 0,
                .readmit_min_us = 100000,
                .readmit_max_us = 2000000,
                .joins_per_node_max = 4,

@@ -9,11 +9,11 @@
 #include "base/hash.h"
 #include "chainnode/core/cn_core.h"
 #include "chainnode/core/format/rows_codec.h"
-#include "chainnode/core/format/set_aside_stored.h"
 #include "chainnode/core/integrity/verify.h"
 #include "chainnode/core/read/chunk_answer.h"
 #include "chainnode/core/read/fragment_answer.h"
 #include "tests/sim/coding/coding.h"
+#include "tests/sim/deletion/losses.h"
 #include "tests/sim/event/events.h"
 #include "tests/sim/fault/fault_reads.h"
 #include "tests/sim/fault/faults.h"
@@ -128,6 +128,11 @@ static bool hear_master(struct sim_node *node, uint32_t master, const struct wir
     if (message->type == WIRE_BEAT_REPLY && node->last.type == WIRE_HEARTBEAT &&
         message->u.beat_reply.founding < node->last.u.heartbeat.founding)
         return false; /* R47 */
+    if (message->type == WIRE_BEAT_REPLY && message->u.beat_reply.may_stand_by &&
+        node->process->is_donor) {
+        node->process->is_standing_by = true;
+        return false; /* R148 */
+    }
     if (message->type == WIRE_BEAT_REPLY && message->u.beat_reply.err == ERR_OK &&
         message->u.beat_reply.lease) {
         node->leader = master;
@@ -426,6 +431,7 @@ static void node_start(struct sim_process *process)
 static void wipe(struct sim_node *node)
 {
     stripes_note_disk_loss(node->process);
+    losses_note_disk(node->process);
     disk_wipe(node->disk);
     archive_note_disk_loss();
     node->disk_uuid = world_uuid(node->process->world);
@@ -684,6 +690,7 @@ struct sim_process *sim_node_new(struct world *world, uint32_t id)
 {
     struct sim_node *node = mem_calloc(1, sizeof *node);
     node->process = process_new(world, SIM_NODE, id, &node_ops, node);
+    hosts_place(node->process);
     node->disk = disk_new(node->process, CN_FAMILY_COUNT);
     kv_memory_set_heads(disk_store(node->disk), CN_FAMILY_OBJECTS, cn_object_head_bytes);
     node->disk_uuid = world_uuid(world);
@@ -701,6 +708,11 @@ struct sim_disk *sim_node_disk(const struct sim_process *process)
 struct kv_memory *sim_node_store(struct world *world, uint32_t id)
 {
     return disk_store(sim_node_disk(process_find(world, SIM_NODE, id)));
+}
+
+uint32_t sim_node_identity(const struct sim_process *process)
+{
+    return ((const struct sim_node *)process->self)->identity;
 }
 
 bool sim_node_has_disk(const struct sim_process *process, const struct uuid *disk)
@@ -763,23 +775,12 @@ void sim_node_scrub(struct sim_process *process)
     process_wake(process, 1);
 }
 
-void sim_node_mark_recovered(struct sim_process *process)
+void sim_node_request(struct sim_process *process, const struct wire_message *message)
 {
-    struct sim_node *node = process->self;
-    struct wire_copy copy = {0};
-    while (node->core != NULL &&
-           cn_set_aside_stored_next(&node->kv, copy.number + 1, &copy) == ERR_OK) {
-        if (copy.state != WIRE_COPY_SET_ASIDE)
-            continue;
-        const struct wire_message order = {.type = WIRE_RESCUE,
-                                           .u.rescue = {.step = WIRE_RESCUE_RECOVERED,
-                                                        .number = copy.number,
-                                                        .chain = copy.chain,
-                                                        .restart_epoch = copy.restart.epoch}};
-        step(node, &(struct cn_event){
-                       .kind = CN_EVENT_RECEIVE_CLIENT, .conn = UINT64_MAX, .message = &order});
-        process_wake(process, 1);
-    }
+    step(process->self, &(struct cn_event){.kind = CN_EVENT_RECEIVE_CLIENT,
+                                           .conn = UINT64_MAX,
+                                           .message = message});
+    process_wake(process, 1);
 }
 
 bool sim_node_is_scrubbing(const struct sim_process *process)

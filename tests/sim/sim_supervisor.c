@@ -25,6 +25,11 @@ void sim_supervisor_mourn(struct sim_process *process, const struct wire_hello *
     process_wake(process, 1);
 }
 
+void sim_supervisor_call_clean(struct sim_process *process)
+{
+    ((struct sim_supervisor *)process->self)->obituary.u.obituary.is_clean_stop = true;
+}
+
 static void confirmed(struct sim_supervisor *supervisor)
 {
     supervisor->obituary.type = WIRE_NONE;

@@ -9,7 +9,7 @@
 #include "tests/sim/sim.h"
 
 enum { TRACE_BYTES = 4096 };
-_Static_assert(SIM_PROCESSES_MAX <= SIM_RUNS, "find_runner has a bit for each");
+_Static_assert(SIM_PROCESSES_MAX <= 64, "find_runner has a bit for each");
 
 struct world *world_new(const struct sim_options *options)
 {
@@ -19,7 +19,7 @@ struct world *world_new(const struct sim_options *options)
     prng_init(&world->prng, options->seed);
     prng_init(&world->work_prng, options->seed ^ 0x776f726b6c6f6164u);
     map_init(&world->conns);
-    for (uint32_t i = 0; i < SIM_RUNS; i++)
+    for (uint32_t i = 0; i < SIM_PROCESSES_MAX; i++)
         world->runs_us[i] = UINT64_MAX;
     text_init(&world->failure);
     world->weather = (struct sim_weather){.latency_min_us = 30, .latency_max_us = 300};
@@ -109,10 +109,10 @@ static bool runs_earlier(const struct sim_process *a, const struct sim_process *
 static void find_runner(struct world *world)
 {
     uint64_t first_us = UINT64_MAX;
-    for (uint32_t i = 0; i < SIM_RUNS; i++)
+    for (uint32_t i = 0; i < world->processes_count; i++)
         first_us = world->runs_us[i] < first_us ? world->runs_us[i] : first_us;
     uint64_t due = 0;
-    for (uint64_t i = 0; i < SIM_RUNS; i++)
+    for (uint64_t i = 0; i < world->processes_count; i++)
         due |= (uint64_t)(world->runs_us[i] == first_us) << i;
     world->runner = NULL;
     for (; first_us != UINT64_MAX && due != 0; due &= due - 1) {

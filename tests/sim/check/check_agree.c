@@ -13,6 +13,7 @@
 #include "config_master/core/state/rollback.h"
 #include "config_master/server/server.h"
 #include "tests/sim/check/restarts.h"
+#include "tests/sim/deletion/orders.h"
 #include "tests/sim/event/events.h"
 #include "tests/sim/sim.h"
 
@@ -159,6 +160,7 @@ void agreement_master(struct sim_process *process)
     if (state->chain_count > world->chain_count)
         world->chain_count = state->chain_count;
     restarts_observe(state);
+    orders_observe_master(server);
     note_restarts(world->agreement, state);
     if (raft_role(server_raft(server)) != RAFT_LEADER ||
         raft_lease_until_us(server_raft(server)) <= process_clock(process))

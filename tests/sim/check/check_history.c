@@ -99,24 +99,30 @@ static bool may_be_first(const struct period *period, uint32_t value)
     return put == NULL || put->return_at < period->lost_us;
 }
 
-/* Tries the older values that the period names, then one that it does not. *ret_seen is the first
- * of them that was read, or 0. */
-static bool has_good_beginning(const struct period *period, uint32_t *ret_seen, struct text *why)
+/* An older value that was read in the period; 0: none was. */
+static uint32_t find_first_value(const struct period *period)
 {
-    for (uint32_t i = 0; i < period->whole->count; i++) {
+    for (uint32_t i = 0; period->lost_us != 0 && i < period->whole->count; i++) {
         const struct linear_op *op = &period->whole->ops[i];
-        if (!is_within(period, op->call_at, op->return_at))
-            continue;
         uint32_t seen = op->kind == LINEAR_READ ? op->value : op->current;
-        if (may_be_first(period, seen)) {
-            *ret_seen = seen;
-            return is_good(period, seen, why);
-        }
-        if (op->condition == WIRE_CONDITION_MATCH && may_be_first(period, op->match) &&
-            is_good(period, op->match, why))
-            return true;
+        if (op->outcome == LINEAR_DONE && op->condition == WIRE_CONDITION_MATCH)
+            seen = op->match;
+        if (is_within(period, op->call_at, op->return_at) && may_be_first(period, seen))
+            return seen;
     }
-    return is_good(period, UNSEEN_VALUE, why);
+    return 0;
+}
+
+/* An older value that nobody has read, and that at most a write without an answer names. */
+static bool is_good_after_unseen(const struct period *period, struct text *why)
+{
+    bool is_found = is_good(period, UNSEEN_VALUE, why);
+    for (uint32_t i = 0; !is_found && i < period->whole->count; i++) {
+        struct linear_op op = period->whole->ops[i];
+        is_found = adapt(period, &op) && op.condition == WIRE_CONDITION_MATCH &&
+                   may_be_first(period, op.match) && is_good(period, op.match, why);
+    }
+    return is_found;
 }
 
 static void fail(struct world *world, const struct period *period, uint32_t first_value)
@@ -140,10 +146,10 @@ static void check_period(struct world *world, const struct period *period)
 {
     struct text why;
     text_init(&why);
-    uint32_t seen = 0;
-    if (!is_good(period, 0, &why) &&
-        (period->lost_us == 0 || !has_good_beginning(period, &seen, &why)))
-        fail(world, period, seen);
+    uint32_t first = find_first_value(period);
+    if (!is_good(period, first, &why) &&
+        (period->lost_us == 0 || first != 0 || !is_good_after_unseen(period, &why)))
+        fail(world, period, first);
     text_release(&why);
     for (uint32_t i = 0; i < period->whole->count; i++)
         world->operations_judged +=

@@ -14,8 +14,10 @@ struct bucket {
 static struct {
     struct world *world;
     uint32_t founded;
+    uint32_t chain_count;
     struct restart *restarts;
     uint32_t count;
+    uint64_t seen[SIM_CHAINS_MAX]; /* the epoch of each chain's latest restart */
     struct map buckets; /* id -> struct bucket, for those that existed during a restart */
 } all;
 
@@ -70,11 +72,23 @@ static void add(const struct cm_state *state, uint32_t id)
                 (unsigned long long)restart.epoch);
 }
 
+/* A child inherits the restarts of its parent. */
+static bool is_new(const struct cm_state *state, uint32_t id)
+{
+    uint64_t epoch = state->chains[id].mark_since;
+    if (epoch <= all.seen[id])
+        return false;
+    all.seen[id] = epoch;
+    return id < all.chain_count;
+}
+
 void restarts_observe(const struct cm_state *state)
 {
     for (uint32_t id = 0; id < state->chain_count; id++)
-        if (state->chains[id].mark_since != 0 && state->chains[id].mark_since > restarts_epoch(id))
+        if (is_new(state, id))
             add(state, id);
+    if (state->chain_count > all.chain_count)
+        all.chain_count = state->chain_count;
     for (uint32_t i = 0; i < all.count; i++) {
         struct restart *restart = &all.restarts[i];
         if (restart->until_us != UINT64_MAX || restart->chain >= state->chain_count ||
@@ -83,6 +97,9 @@ void restarts_observe(const struct cm_state *state)
         restart->until_us = all.world->now_us;
         note_buckets(state);
         world_trace(all.world, "judge: chain %u is judged again", restart->chain);
+        const struct plan_row *row = &state->chains[restart->chain].active;
+        for (uint32_t m = 0; m < row->members_count; m++)
+            restart->nodes |= 1U << row->members[m].node;
     }
 }
 
@@ -158,6 +175,14 @@ uint64_t restarts_epoch(uint32_t chain)
 {
     for (uint32_t i = all.count; i-- > 0;)
         if (has_chain(&all.restarts[i], chain))
+            return all.restarts[i].epoch;
+    return 0;
+}
+
+uint64_t restarts_incomplete_epoch(struct place place)
+{
+    for (uint32_t i = all.count; i-- > 0;)
+        if (origin_is_none(all.restarts[i].position) && has_place(&all.restarts[i], place))
             return all.restarts[i].epoch;
     return 0;
 }

@@ -1,9 +1,10 @@
 /* What `chain-restart-from` gives up, and so the only thing that a judge has to excuse.
  *
  * A restart lasts from the commit of its order until its configuration is active. An order that is
- * refused is no restart. What was known of one of the chain's keys before the end of a restart says
- * nothing about that key after its beginning. Everything else holds: in other chains, before the
- * restart, and after it. Times are those of the world, or stamps (world_stamp). */
+ * refused is no restart. What was known of one of the chain's keys before the end of
+ * a restart says nothing about that key after its beginning. Everything else holds: in other
+ * chains, before the restart, and after it. Times are those of the world, or stamps (world_stamp).
+ */
 #ifndef CATENA_TESTS_SIM_CHECK_RESTARTS_H
 #define CATENA_TESTS_SIM_CHECK_RESTARTS_H
 
@@ -12,6 +13,9 @@
 struct restart {
     uint32_t chain;
     uint32_t splits; /* of the chain, then */
+    /* The set of those that went on with the chain: the chosen node, or its old replicas if that
+     * node died first (R28). */
+    uint32_t nodes;
     uint64_t epoch;
     uint64_t from_us;
     uint64_t until_us;      /* UINT64_MAX while it lasts */
@@ -47,6 +51,9 @@ bool restarted_since(struct place place, uint64_t from_us);
 bool any_restarted_since(uint64_t from_us);
 /* The epoch of the latest restart of the chain or an ancestor; 0: there was none. */
 uint64_t restarts_epoch(uint32_t chain);
+/* The epoch of the latest restart of the key's chain from a replica that may lack any of its older
+ * records; 0: there was none. */
+uint64_t restarts_incomplete_epoch(struct place place);
 /* The latest restart of the stripe's chain, if the stripe is older; otherwise NULL. */
 const struct restart *restart_after_stripe(const struct wire_stripe *stripe);
 

@@ -16,7 +16,8 @@
 struct survey {
     struct world *world;
     const struct cm_state *state;
-    struct map stubs; /* digest -> struct stripe, for the stubs in the chains */
+    struct map stubs;   /* digest -> struct stripe, for the stubs in the chains */
+    struct map damaged; /* the groups with stubs whose fragments a lost history has deleted */
     uint64_t coded_bytes;
     uint64_t fragment_bytes; /* with their padding */
     struct text *flaw;
@@ -42,6 +43,7 @@ static void check_stripe(struct survey *survey, uint32_t chain, const struct wir
     const struct cm_group *group = cm_state_group(survey->state, stub->stripe.group);
     if (stripe != NULL && stripe->deleted != 0 && restart_after_stripe(&stub->stripe) != NULL) {
         restarts_note_lacking_chunks(chain);
+        (void)map_put(&survey->damaged, stub->stripe.group, stripe);
         return;
     }
     if (stripe == NULL || group == NULL || group->state == WIRE_GROUP_RETIRED) {
@@ -111,7 +113,7 @@ static void visit_object(struct survey *survey, const struct kv_scan *record)
         return; /* check_replicas.c reports it */
     unsigned kind = cn_coding_kind_of(key.bucket);
     if (cn_space_of(key.bucket) == CN_SPACE_CODING && kind != CN_CODING_PASS &&
-        kind != CN_CODING_CODED && (kind != CN_CODING_DEAD || restarts_epoch(chain) == 0))
+        kind != CN_CODING_CODED)
         note_flaw(survey, "chain %u still has a coding record of kind %u", chain, kind);
     const struct cm_bucket *bucket = bucket_with_id(survey->state, key.bucket);
     struct cn_reference reference;
@@ -154,12 +156,15 @@ static bool may_be_kept(const struct survey *survey, const struct cn_fragment_na
                         uint32_t node)
 {
     const struct cm_group *group = cm_state_group(survey->state, name->stripe.group);
-    if (group == NULL || group->state == WIRE_GROUP_RETIRED ||
-        group->slots[name->slot].node != node)
+    if (group == NULL || group->state == WIRE_GROUP_RETIRED)
         return false;
-    /* A set-aside copy may need what the restarted chain does not know (R100). */
+    /* A group with a lost stripe releases no former holder. */
+    if (group->slots[name->slot].node != node)
+        return map_get(&survey->damaged, group->id) != NULL;
+    /* Half a replica may have kept a CODED record without its stubs. */
+    const struct restart *restart = restart_after_stripe(&name->stripe);
     return map_get(&survey->stubs, name->stripe.digest) != NULL ||
-           restart_after_stripe(&name->stripe) != NULL;
+           (restart != NULL && restart->lacks_chunks);
 }
 
 static void check_holder(struct survey *survey, const struct sim_process *node)
@@ -173,8 +178,8 @@ static void check_holder(struct survey *survey, const struct sim_process *node)
                       stripe_text(&name.stripe));
     struct cn_fragment_counts counts;
     cn_core_fragments(sim_node_core(node), &counts);
-    if (counts.stored != stored || (counts.lacking > 0 && !any_may_lack_chunks()) ||
-        counts.audits > 0 || (counts.unconfirmed > 0 && restarts_count() == 0))
+    if (counts.stored != stored || (counts.lacking > 0 && survey->damaged.count == 0) ||
+        counts.audits > 0 || counts.unconfirmed > 0)
         note_flaw(survey,
                   "%s has %" PRIu64 " fragments, and counts %" PRIu64 ", %" PRIu64
                   " lacking, %" PRIu64 " unconfirmed and %" PRIu64 " audits",
@@ -191,9 +196,9 @@ static void check_groups(struct survey *survey)
         const struct cm_group *group = &survey->state->groups.items[i];
         if (group->state == WIRE_GROUP_RETIRED)
             continue;
-        if (!cm_group_is_complete(group))
+        if (!cm_group_is_complete(group) && map_get(&survey->damaged, group->id) == NULL)
             note_flaw(survey, "group %" PRIu64 " stays incomplete", group->id);
-        if (!cm_shapes_have(&shapes, group->shape) && restarts_count() == 0)
+        if (!cm_shapes_have(&shapes, group->shape) && !any_may_lack_chunks())
             note_flaw(survey, "group %" PRIu64 " is not retired", group->id);
     }
 }
@@ -223,12 +228,13 @@ static void check_figures(struct survey *survey)
 
 /* ---- the whole ---- */
 
-/* The caller releases `stubs`. */
+/* The caller releases its maps. */
 static struct survey check_stripes(struct world *world, struct text *flaw)
 {
     struct survey survey = {.world = world, .state = verify_leader_state(world), .flaw = flaw};
     text_clear(flaw);
     map_init(&survey.stubs);
+    map_init(&survey.damaged);
     for (uint32_t chain = 0; chain < survey.state->chain_count; chain++)
         walk(&survey, &survey.state->chains[chain].active, 0, CN_FAMILY_CHUNKS, visit_chunk);
     return survey;
@@ -258,6 +264,7 @@ void coding_note_outdated_stubs(struct world *world)
     text_init(&ignored);
     struct survey survey = check_stripes(world, &ignored);
     map_release(&survey.stubs);
+    map_release(&survey.damaged);
     text_release(&ignored);
 }
 
@@ -266,5 +273,6 @@ bool coding_is_at_rest(struct world *world, struct text *ret_flaw)
     struct survey survey = check_stripes(world, ret_flaw);
     check_all_else(&survey);
     map_release(&survey.stubs);
+    map_release(&survey.damaged);
     return ret_flaw->length == 0;
 }

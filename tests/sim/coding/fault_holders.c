@@ -1,6 +1,7 @@
 /* Faults that destroy fragments, and the margin within which all faults of disks have to stay. */
 #include "config_master/core/state/group_table.h"
 #include "tests/sim/coding/stripes.h"
+#include "tests/sim/deletion/losses.h"
 #include "tests/sim/event/events.h"
 #include "tests/sim/fault/faults.h"
 
@@ -79,6 +80,7 @@ static void corrupt(struct world *world, struct stripe *stripe, unsigned slot, u
     else
         (void)kv_memory_lose(store, CN_FAMILY_CHUNKS, key);
     stripe_note_corruption(stripe, slot);
+    losses_note_row(process_find(world, SIM_NODE, node), CN_FAMILY_CHUNKS, key);
     world_trace(world, "fault: slot %u of %s %s on node%u", slot, stripe_text(&stripe->stub.stripe),
                 words[harm], node);
 }

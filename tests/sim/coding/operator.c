@@ -44,6 +44,8 @@ static const struct cm_bucket *find_bucket(struct world *world, const char *name
 
 static const char *draw_shape(const struct world *world)
 {
+    if (world->options.shape != NULL && !events_once_in(4))
+        return world->options.shape;
     for (;;) {
         const char *shape = shapes[events_draw(0, ARRAY_COUNT(shapes) - 1)];
         if ((uint32_t)(shape[0] - '0' + shape[2] - '0') <= world->options.coding_width)

@@ -9,6 +9,7 @@
 #include "base/contract.h"
 #include "base/hash.h"
 #include "chainnode/core/format/chunk_record.h"
+#include "tests/sim/deletion/orders.h"
 
 struct upload {
     uint32_t chains; /* the set of those that have stored a chunk of it */
@@ -180,7 +181,7 @@ static void check_deletion(const struct sim_process *node, struct stripe *stripe
     if ((stripe->harmed >> slot & 1U) != 0)
         return;
     stripe->deleted |= 1U << slot;
-    if (stripe_is_live(stripe))
+    if (stripe_is_live(stripe) && order_for_history(&stripe->stub.stripe) == NULL)
         world_fail(all.world, "%s deletes the only fragment in slot %u of the live %s", node->name,
                    slot, stripe_text(&stripe->stub.stripe));
 }

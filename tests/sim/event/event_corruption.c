@@ -18,6 +18,7 @@
 #include "config_master/core/state/cm_state.h"
 #include "tests/sim/check/restarts.h"
 #include "tests/sim/coding/coding.h"
+#include "tests/sim/deletion/losses.h"
 #include "tests/sim/event/events.h"
 #include "tests/sim/fault/faults.h"
 #include "wire/admin.h"
@@ -211,8 +212,19 @@ static bool is_candidate(const struct world *world, unsigned family, struct slic
             id128_is_none(row.upload) && row.value_offset < value.length);
 }
 
-/* One that is intact on every replica, and has not been harmed before. NULL: none was found. */
-static struct piece *pick_piece(struct world *world, const struct plan_row *row, unsigned family)
+static bool is_archived_on(struct world *world, uint32_t node, struct slice key)
+{
+    struct kv store = kv_memory_interface(sim_node_store(world, node));
+    struct cn_chunk_name name;
+    struct wire_stub stub;
+    return cn_chunk_name_of(key, &name) && archive_owns(name.upload) &&
+           cn_chunk_form_of(&store, name, &stub) == CN_CHUNK_BYTES;
+}
+
+/* One that is intact on every replica, and has not been harmed before. With a `donor`, it is a
+ * chunk of the archive that this node has too. NULL: none was found. */
+static struct piece *pick_piece(struct world *world, const struct plan_row *row, unsigned family,
+                                uint32_t donor)
 {
     if (corruption.count == PIECES_MAX)
         return NULL;
@@ -224,7 +236,8 @@ static struct piece *pick_piece(struct world *world, const struct plan_row *row,
     struct kv_scan rows = kv_scan_begin(&store, family, cn_key_slice(&from), cn_key_slice(&to));
     uint64_t seen = 0;
     while (kv_scan_next(&rows)) {
-        if (!is_candidate(world, family, rows.key, rows.value) || !events_once_in(++seen))
+        if (!is_candidate(world, family, rows.key, rows.value) ||
+            (donor != 0 && !is_archived_on(world, donor, rows.key)) || !events_once_in(++seen))
             continue;
         memcpy(piece->key.bytes, rows.key.data, rows.key.length);
         piece->key.length = rows.key.length;
@@ -236,7 +249,8 @@ static struct piece *pick_piece(struct world *world, const struct plan_row *row,
         return NULL;
     piece->flipped = buf_copy(buf_slice(piece->intact));
     piece->flipped->data[piece->flipped->length - 1] ^= 1;
-    if (count_copies(world, piece, row, COPY_INTACT) < row->members_count) {
+    if (count_copies(world, piece, row, COPY_INTACT) < row->members_count ||
+        (donor != 0 && copy_on(world, piece, donor, row->chain) != COPY_INTACT)) {
         buf_unref(piece->intact);
         buf_unref(piece->flipped);
         return NULL;
@@ -263,11 +277,12 @@ static void do_harm(struct world *world, const struct piece *piece, uint32_t nod
                      : harm == HARM_UNREADABLE
                          ? kv_memory_damage(store, piece->family, cn_key_slice(&key))
                          : kv_memory_lose(store, piece->family, cn_key_slice(&key));
-    if (was_there)
-        world_trace(world, "event: piece %u of chain %u (family %u, upload %016llx) %s on node%u",
-                    (unsigned)(piece - corruption.pieces), chain, piece->family,
-                    (unsigned long long)bytes_get_u64(key.bytes + CHAIN_BYTES + 8), words[harm],
-                    node);
+    if (!was_there)
+        return;
+    losses_note_row(process_find(world, SIM_NODE, node), piece->family, cn_key_slice(&key));
+    world_trace(world, "event: piece %u of chain %u (family %u, upload %016llx) %s on node%u",
+                (unsigned)(piece - corruption.pieces), chain, piece->family,
+                (unsigned long long)bytes_get_u64(key.bytes + CHAIN_BYTES + 8), words[harm], node);
 }
 
 static void destroy(struct world *world, struct piece *piece)
@@ -282,7 +297,7 @@ static void destroy(struct world *world, struct piece *piece)
 /* The replica at `spared` keeps the piece intact. */
 static bool harm_chunk(struct world *world, const struct plan_row *row, uint32_t spared)
 {
-    struct piece *piece = pick_piece(world, row, CN_FAMILY_CHUNKS);
+    struct piece *piece = pick_piece(world, row, CN_FAMILY_CHUNKS, 0);
     if (piece == NULL)
         return false;
     if (archive_owns(id128_get(piece->key.bytes + CHAIN_BYTES)) && events_once_in(12)) {
@@ -297,7 +312,7 @@ static bool harm_chunk(struct world *world, const struct plan_row *row, uint32_t
 
 static bool harm_record(struct world *world, const struct plan_row *row, uint32_t spared)
 {
-    const struct piece *piece = pick_piece(world, row, CN_FAMILY_OBJECTS);
+    const struct piece *piece = pick_piece(world, row, CN_FAMILY_OBJECTS, 0);
     for (uint32_t i = 1; piece != NULL && i < row->members_count; i++)
         if (i == 1 || events_once_in(2))
             do_harm(world, piece, row->members[(spared + i) % row->members_count].node, row->chain);
@@ -333,6 +348,31 @@ static bool is_steady(struct world *world, const struct cm_chain *chain)
             return false;
     }
     return true;
+}
+
+bool corruption_spare_only(const struct sim_process *donor)
+{
+    struct world *world = donor->world;
+    const struct cm_state *state = verify_leader_state(world);
+    for (uint32_t c = 0; c < state->chain_count && state->chains_wanted == 0; c++) {
+        const struct piece *piece =
+            is_steady(world, &state->chains[c])
+                ? pick_piece(world, &state->chains[c].active, CN_FAMILY_CHUNKS, donor->id)
+                : NULL;
+        if (piece == NULL)
+            continue;
+        world_trace(world, "event: only the removed %s keeps a chunk", donor->name);
+        for (uint32_t id = 1; id <= world->options.nodes; id++)
+            if (id != donor->id)
+                do_harm(world, piece, id, c);
+        return true;
+    }
+    return false;
+}
+
+bool corruption_has_struck(void)
+{
+    return corruption.count > 0;
 }
 
 static bool begin(struct world *world)

@@ -73,11 +73,20 @@ bool corruption_is_present(struct world *world);
 bool corruption_has_missing_chunks(struct world *world);
 /* The node's disk has a corrupt record. */
 bool corruption_is_on(struct world *world, uint32_t node);
+/* Destroys a chunk of the archive on every disk but this one. False: it has none that will do. The
+ * masters have a leader. */
+bool corruption_spare_only(const struct sim_process *donor);
+bool corruption_has_struck(void);
 /* Every running node scrubs all its chains once. */
 void corruption_scrub_all(struct world *world);
 /* Promise 7. False: a replica still has a corrupt piece that could be repaired; the text says
  * which, and where it is intact. */
 bool corruption_is_repaired(struct world *world, struct text *ret_missing);
+
+/* ---- give_up.c ---- */
+
+/* Sends the orders that are still needed. True: none is. */
+bool give_up_lost_data(struct world *world);
 
 /* ---- event_upgrade.c ---- */
 

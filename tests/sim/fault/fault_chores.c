@@ -7,6 +7,7 @@
 #include "config_master/core/state/cm_state.h"
 #include "config_master/core/state/group_table.h"
 #include "config_master/server/server.h"
+#include "tests/sim/deletion/losses.h"
 #include "tests/sim/event/events.h"
 #include "tests/sim/fault/faults.h"
 
@@ -94,7 +95,7 @@ static void node_returns(struct chore *chore)
 {
     struct sim_process *node = process_find(chore->world, SIM_NODE, chore->node);
     chore->stage = CHORE_IDLE;
-    if (chore->for_ever)
+    if (chore->for_ever || (chore->is_drained && fault_donor_returns(node)))
         return;
     node->is_retired = false;
     if (chore->is_drained || world_once_in(chore->world, 2))
@@ -121,6 +122,7 @@ static void wait_until_empty(struct chore *chore)
         chore->stage = CHORE_NODE_REMOVE;
         chore->is_drained = true;
         node->is_retired = true;
+        losses_note_disk(node);
         fault_kill_node_for_now(node, world_once_in(chore->world, 2));
     }
     chore_later(chore, ASK_AGAIN_US);
@@ -144,8 +146,8 @@ static void chore_step(struct world *world, void *subject, uint64_t number)
     (void)number;
     struct chore *chore = subject;
     /* Chains would wait for a node that is gone for good (D35), so its removal is brought to an
-     * end. So would the feature level. */
-    bool must_end = chore->for_ever || (chore->is_drained && world->options.events != 0);
+     * end. So would the feature level, and the moves of replicas. */
+    bool must_end = chore->for_ever || chore->is_drained;
     bool is_removing = chore->stage == CHORE_NODE_REMOVE || chore->stage == CHORE_NODE_UNDRAIN;
     bool is_wanted = !faults.is_over || (must_end && is_removing);
     if (faults.world != world || !is_wanted || chore->is_asking)
@@ -307,13 +309,14 @@ void fault_replace_node(struct world *world)
 {
     struct chore *chore = &faults.nodes;
     struct sim_process *node = fault_pick(world, SIM_NODE);
-    if (chore->stage != CHORE_IDLE || !has_spare_node(world) || !node->is_up || node->doomed ||
-        !verify_is_whole(world))
+    if (chore->stage != CHORE_IDLE || !has_spare_node(world) || !node->is_up || node->is_donor ||
+        node->doomed || !verify_is_whole(world))
         return;
     *chore = (struct chore){.node = node->id, .for_ever = world_once_in(world, 2)};
     world_trace(world, "fault: %s is taken away%s", node->name, chore->for_ever ? " for ever" : "");
     ledger_fault(world, LEDGER_FAULT_REPLACE_NODE, node, FELT_US);
     node->is_retired = true;
+    losses_note_disk(node);
     fault_kill_node_for_now(node, world_once_in(world, 2));
     begin(world, chore, CHORE_NODE_REMOVE, 500000);
 }
@@ -375,7 +378,7 @@ static void drain_next(struct world *world, void *subject, uint64_t number)
 }
 
 /* D31: the cluster shrinks and grows all the time. Only in some worlds, and in none of those that
- * main.c named as regressions before there were drains: these keep their stories. */
+ * seeds.c named as regressions before there were drains: these keep their stories. */
 void fault_drains_begin(struct world *world)
 {
     static const bool drains[11] = {[0] = true, [4] = true, [7] = true, [9] = true};
@@ -391,7 +394,7 @@ void fault_swap_disks(struct world *world)
     struct sim_process *b = fault_pick(world, SIM_NODE);
     bool is_removing = faults.nodes.stage != CHORE_IDLE && faults.nodes.is_drained;
     if (chore->stage != CHORE_IDLE || is_removing || a == b || !a->is_up || !b->is_up ||
-        a->doomed || b->doomed || !verify_is_whole(world))
+        a->doomed || b->doomed || a->is_donor || b->is_donor || !verify_is_whole(world))
         return;
     world_trace(world, "fault: the disks of %s and %s are swapped", a->name, b->name);
     ledger_fault(world, LEDGER_FAULT_SWAP_DISKS, a, FELT_US);

@@ -3,6 +3,7 @@
 #include "chainnode/core/cn_core.h"
 #include "config_master/core/state/cm_state.h"
 #include "tests/sim/coding/coding.h"
+#include "tests/sim/deletion/losses.h"
 #include "tests/sim/event/events.h"
 #include "tests/sim/fault/faults.h"
 
@@ -57,7 +58,7 @@ void fault_disk_full(struct world *world)
 static struct sim_process *pick_victim(struct world *world)
 {
     struct sim_process *node = fault_pick(world, SIM_NODE);
-    return node->is_up && !node->doomed && verify_is_whole(world) ? node : NULL;
+    return node->is_up && !node->is_donor && !node->doomed && verify_is_whole(world) ? node : NULL;
 }
 
 /* Case 40: the worker halts, its disk is not used again: an operator gives it an empty one. */
@@ -206,6 +207,7 @@ void fault_restore_disk(struct world *world)
     ledger_fault(world, LEDGER_FAULT_RESTORE_DISK, node, FELT_US);
     fault_kill_node(node, world_once_in(world, 2), 2000000);
     stripes_note_disk_loss(node);
+    losses_note_disk(node);
     disk_restore_image(disk);
 }
 

@@ -169,7 +169,7 @@ static void leave_alone(struct world *world, void *subject, uint64_t number)
 }
 
 /* For good, also when all else has healed: that client reads everything in the end (R52). In some
- * worlds, and in none of those that main.c names as regressions. */
+ * worlds, and in none of those that seeds.c names as regressions. */
 void fault_alone_begin(struct world *world)
 {
     static const bool alone[17] = {[6] = true, [8] = true, [11] = true};

@@ -33,7 +33,7 @@ static void order(struct world *world, void *subject, uint64_t number)
     sim_client_submit(fault_pick(world, SIM_CLIENT), &submit, answered, world);
 }
 
-/* In worlds that main.c does not name as regressions, beside splits. */
+/* In worlds that seeds.c does not name as regressions, beside splits. */
 void fault_quotas_begin(struct world *world)
 {
     static const bool has_quota[17] = {

@@ -27,7 +27,7 @@ static void order(struct world *world, void *subject, uint64_t number)
     world_plan(world, world_draw(world, 300000, 4000000), order, NULL, number + 1);
 }
 
-/* In half of the worlds, and in none of those that main.c names as regressions. */
+/* In half of the worlds, and in none of those that seeds.c names as regressions. */
 void fault_readers_begin(struct world *world)
 {
     static const bool reads[14] = {

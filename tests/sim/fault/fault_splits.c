@@ -37,7 +37,7 @@ static void order(struct world *world, void *subject, uint64_t number)
     world_plan(world, world_draw(world, 100000, 4000000), order, NULL, 0);
 }
 
-/* In some worlds, and in none of those that main.c names as regressions. */
+/* In some worlds, and in none of those that seeds.c names as regressions. */
 void fault_splits_begin(struct world *world)
 {
     static const bool splits[17] = {[0] = true, [7] = true, [11] = true, [12] = true, [13] = true};

@@ -95,7 +95,7 @@ static void look(struct world *world, void *subject, uint64_t number)
     }
 }
 
-/* In some worlds, and in none of those that main.c names as regressions. */
+/* In some worlds, and in none of those that seeds.c names as regressions. */
 void fault_stops_begin(struct world *world)
 {
     static const bool stops[13] = {[3] = true, [6] = true, [9] = true};

@@ -17,12 +17,17 @@ struct sim_process *fault_pick(struct world *world, enum sim_kind kind)
     return process_find(world, kind, (uint32_t)world_draw(world, 1, count));
 }
 
+static bool is_wanted(const struct sim_process *process)
+{
+    return !process->is_retired || process->is_donor;
+}
+
 static void start_again(struct world *world, void *subject, uint64_t number)
 {
     (void)world;
     (void)number;
     struct sim_process *process = subject;
-    if (!process->is_up && !process->is_retired && !process->is_held)
+    if (!process->is_up && is_wanted(process) && !process->is_held)
         process_start(process);
 }
 
@@ -117,6 +122,7 @@ void faults_begin(struct world *world)
     fault_alone_begin(world);
     coding_operator_begin(world);
     coding_faults_begin(world);
+    fault_reboots_begin(world);
     events_begin(world);
 }
 
@@ -136,7 +142,7 @@ void faults_end(struct world *world)
         process->doomed = false;
         if (process->is_up)
             process_resume(process);
-        else if (!process->is_retired)
+        else if (is_wanted(process))
             process_start(process);
     }
 }

@@ -108,6 +108,17 @@ void fault_lose_master(struct world *world);
 void fault_roles(struct world *world);
 void fault_chores_end(struct world *world);
 
+/* fault_donors.c */
+/* For a node that was drained and removed. False: not in this world. */
+bool fault_donor_returns(struct sim_process *node);
+/* The cluster is quiet. */
+void fault_donors_leave(struct world *world);
+
+/* fault_reboots.c */
+void fault_reboots_begin(struct world *world);
+/* Reboots a host of the healed cluster. False: one of its slots was given away meanwhile. */
+bool fault_reboot_is_calm(struct world *world);
+
 /* fault_quotas.c */
 void fault_quotas_begin(struct world *world);
 

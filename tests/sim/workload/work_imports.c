@@ -107,13 +107,18 @@ static bool has_its_wraps(struct importer *importer, uint32_t number, struct sli
 static bool check_listing(struct importer *importer, const struct cl_result *result)
 {
     uint32_t newest = result->items_count == 0 ? 0 : number_of(&result->items[0]);
+    /* Half a replica has left holes among the older versions. */
+    uint64_t whole_epoch =
+        restarts_incomplete_epoch(topic_place(slice_of_text(importer->key->name)));
     if (newest > VERSIONS_MAX || result->items_count > newest ||
-        (!result->truncated && result->items_count != newest))
+        (!result->truncated && result->items_count != newest && whole_epoch == 0))
         return fail(importer, newest, "has too many or too few versions below it");
     if (was_before_call(importer, &importer->key->imports[newest + 1]))
         return fail(importer, newest + 1, "is gone");
     for (uint32_t i = 0; i < result->items_count; i++) {
         const struct wire_list_item *item = &result->items[i];
+        if (wire_id_turned_back(item->multi).epoch < whole_epoch)
+            break;
         uint32_t number = newest - i;
         if (number_of(item) != number ||
             !slice_equal(item->source_id, source_id_of(importer, number)) ||

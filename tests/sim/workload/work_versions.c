@@ -53,7 +53,6 @@ struct job {
     uint32_t chunk;
     uint32_t chunks;
     struct cl_submit submit;
-    sim_done *done;
     uint64_t called_us;
     struct buf *payload;
     uint32_t *seen; /* LIST: versions, in order */
@@ -118,12 +117,6 @@ static void finish(struct job *job)
         mem_free(job);
 }
 
-static void submitted_done(void *context, const struct cl_effect *effect)
-{
-    struct job *job = context;
-    job->done(job, effect);
-}
-
 static void submit(struct job *job, const struct cl_submit *what, sim_done *done)
 {
     job->submit = *what;
@@ -131,11 +124,9 @@ static void submit(struct job *job, const struct cl_submit *what, sim_done *done
     job->submit.deadline_us = DEADLINE_US;
     if (what->kind != CL_OP_LIST && what->kind != CL_OP_ADMIN && what->kind != CL_OP_CHUNK)
         job->submit.key = slice_of_text(key_name(job->key));
-    job->done = done;
     job->called_us = all.world->now_us;
     uint32_t client = (uint32_t)draw(1, all.world->options.clients);
-    sim_client_submit(process_find(all.world, SIM_CLIENT, client), &job->submit, submitted_done,
-                      job);
+    sim_client_submit(process_find(all.world, SIM_CLIENT, client), &job->submit, done, job);
 }
 
 /* ---- what is known ---- */

@@ -1,0 +1,384 @@
+#include "tests/sim/deletion/deletions.h"
+
+#include <string.h>
+
+#include "chainnode/core/format/chunk_record.h"
+#include "chainnode/core/format/disk_chains.h"
+#include "chainnode/core/format/rows_codec.h"
+#include "chainnode/core/format/rows_version.h"
+#include "chainnode/core/format/set_aside_stored.h"
+#include "chainnode/core/replica/set_aside_table.h"
+#include "chainnode/core/types/spaces.h"
+#include "tests/sim/check/restarts.h"
+#include "tests/sim/coding/stripes.h"
+#include "tests/sim/deletion/losses.h"
+#include "tests/sim/deletion/margin.h"
+
+/* One batch that deletes something. */
+struct trial {
+    const struct sim_process *node;
+    const struct kv_batch *batch;
+    struct kv before;
+    struct kv after;
+    struct survey survey;
+};
+
+static struct {
+    struct deletion_counts counts;
+    /* The latest restart for which each replica has been searched for a lost history. */
+    uint64_t searched[SIM_NODES_MAX + 1][SIM_CHAINS_MAX];
+} all;
+
+void deletions_init(struct world *world)
+{
+    orders_init(world);
+    losses_init(world);
+}
+
+uint64_t deletions_release(struct deletion_counts *sum)
+{
+    uint64_t count = 0;
+    for (enum deletion_kind kind = 0; kind < DELETION_KINDS; kind++) {
+        sum->judged[kind] += all.counts.judged[kind];
+        count += all.counts.judged[kind];
+    }
+    sum->referenced += all.counts.referenced;
+    memset(&all, 0, sizeof all);
+    losses_release();
+    orders_release();
+    return count;
+}
+
+const char *deletion_kind_name(enum deletion_kind kind)
+{
+    static const char *const names[DELETION_KINDS] = {
+        "stale-replica", "moved-aside",   "set-aside-copy", "former-slot",
+        "dead-attempt",  "deleted-group", "lost-history"};
+    return names[kind];
+}
+
+static void fail(const struct sim_process *node, const struct row *row, const char *what)
+{
+    struct text name;
+    struct cn_chunk_name chunk;
+    text_init(&name);
+    if (cn_is_fragment_key(row->key) && row->family == CN_FAMILY_CHUNKS) {
+        struct cn_fragment_name fragment = cn_fragment_name_of(row->key);
+        text_append(&name, "slot %u of %s", fragment.slot, stripe_text(&fragment.stripe));
+    } else if (row->family == CN_FAMILY_CHUNKS && cn_chunk_name_of(row->key, &chunk)) {
+        text_append(&name, "chunk %u of upload %016llx in chain %u", chunk.index,
+                    (unsigned long long)chunk.upload.low, chunk.chain);
+    } else {
+        text_append(&name, "the record ");
+        text_append_escaped(&name, row->key);
+    }
+    world_fail(node->world, "%s deletes %s, %s", node->name, text_cstr(&name), what);
+    text_release(&name);
+}
+
+static bool has_role(const struct sim_process *node, uint32_t chain)
+{
+    struct cn_chain_view view;
+    return cn_core_view(sim_node_core(node), chain, &view) && view.role != CN_ROLE_NONE;
+}
+
+static bool has_key(const struct kv *kv, unsigned family, struct slice key)
+{
+    struct buf *value = NULL;
+    bool is_there = kv_get(kv, family, key, &value) != ERR_OK || value != NULL;
+    buf_unref(value);
+    return is_there;
+}
+
+static void note_margin(const struct trial *trial, const struct row *row, enum margin margin)
+{
+    all.counts.referenced += margin != MARGIN_NOT_NEEDED;
+    if (margin == MARGIN_SHORT)
+        fail(trial->node, row, "which is referenced and lacks its margin elsewhere");
+}
+
+/* ---- fragments ---- */
+
+static const struct order *find_order(const struct trial *trial,
+                                      const struct cn_fragment_name *name,
+                                      enum deletion_kind *ret_kind)
+{
+    const struct wire_stripe *stripe = &name->stripe;
+    const struct wire_retired slot = {WIRE_RETIRED_SLOT, stripe->group, name->slot, 0};
+    const struct order *order = order_for_attempt(stripe);
+    *ret_kind = DELETION_DEAD_ATTEMPT;
+    if (order == NULL && (order = order_for_copy(trial->node, slot)) != NULL)
+        *ret_kind = DELETION_FORMER_SLOT;
+    if (order == NULL && (order = order_for_history(stripe)) != NULL)
+        *ret_kind = DELETION_LOST_HISTORY;
+    if (order == NULL && (order = order_for_group(stripe->group)) != NULL)
+        *ret_kind = DELETION_DELETED_GROUP;
+    return order;
+}
+
+static void judge_fragment(struct trial *trial, const struct row *row)
+{
+    struct cn_fragment_name name = cn_fragment_name_of(row->key);
+    const struct stripe *stripe = stripe_find(&name.stripe);
+    enum deletion_kind kind;
+    const struct order *order = find_order(trial, &name, &kind);
+    if (order == NULL) {
+        fail(trial->node, row, "which no committed order names");
+        return;
+    }
+    all.counts.judged[kind]++;
+    if (!cn_fragment_is_intact(row->value, &name))
+        return;
+    trial->survey.slot = name.slot;
+    const struct restart *restart = restart_after_stripe(&name.stripe);
+    bool is_older = restart != NULL && order->proposed_us <= restart->until_us;
+    if (kind == DELETION_DEAD_ATTEMPT && is_older)
+        return; /* the restart is a fault that came after the order (D124) */
+    note_margin(trial, row, margin_of_stripe(&trial->survey, order, &stripe->stub));
+    if (!is_older && survey_find_set_aside(&trial->survey, &stripe->stub) != 0 &&
+        !survey_has_fragment(&trial->survey, order, &stripe->stub, name.slot))
+        fail(trial->node, row, "which a set-aside copy needs");
+}
+
+/* ---- set-aside copies ---- */
+
+static void judge_set_aside(const struct trial *trial, const struct row *row)
+{
+    uint32_t number = bytes_get_u32(row->key.data);
+    struct cn_set_aside aside = {0};
+    (void)cn_set_aside_stored_get(&trial->before, number, &aside);
+    const struct wire_retired name = {WIRE_RETIRED_SET_ASIDE, aside.copy.chain, number, 0};
+    if (!orders_have_discard(trial->node, number))
+        fail(trial->node, row, "which is set aside, and which no operator has given up");
+    else if (order_for_copy(trial->node, name) == NULL)
+        fail(trial->node, row, "which no committed order names");
+    all.counts.judged[DELETION_SET_ASIDE_COPY]++;
+}
+
+/* R62: before a replica that has missed a restart is overwritten or deleted, it has to be empty of
+ * the objects that the restart has lost. */
+static void search_lost_history(const struct sim_process *node, uint32_t chain,
+                                const struct restart *restart)
+{
+    struct kv_memory *disk = disk_preview(sim_node_disk(node));
+    struct kv kv = kv_memory_interface(disk);
+    struct cn_key from = cn_key_chain(chain);
+    struct cn_key to = cn_key_chain(chain + 1);
+    struct kv_scan records =
+        kv_scan_begin(&kv, CN_FAMILY_OBJECTS, cn_key_slice(&from), cn_key_slice(&to));
+    while (kv_scan_next(&records)) {
+        struct cn_object_key name;
+        struct cn_object_row object;
+        if (cn_object_key_decode(records.key, &name) &&
+            cn_space_of(name.bucket) == CN_SPACE_OBJECTS &&
+            cn_object_row_decode(records.value, &object) && object.version.epoch < restart->epoch &&
+            origin_compare(object.version, restart->position) > 0 &&
+            orders_has_record(chain, name.bucket, name.name))
+            fail(node, &(struct row){CN_FAMILY_OBJECTS, records.key, records.value},
+                 "which a restart has lost, instead of setting it aside");
+    }
+    (void)kv_scan_end(&records);
+    kv_memory_free(disk);
+}
+
+/* `since_us` is when the copy was given up. */
+static void expect_no_lost_history(const struct sim_process *node, uint32_t chain,
+                                   uint64_t since_us)
+{
+    const struct restart *latest = NULL;
+    uint32_t cursor = 0;
+    for (const struct restart *restart; (restart = restarts_next_of_chain(chain, &cursor)) != NULL;)
+        latest = restart->until_us < since_us ? restart : latest;
+    uint64_t *searched = &all.searched[node->id][chain];
+    if (latest == NULL || *searched >= latest->epoch)
+        return;
+    *searched = latest->epoch;
+    for (uint32_t heir = chain + 1; heir < SIM_CHAINS_MAX; heir++)
+        if (orders_chain(heir) == NULL && orders_is_ancestor(chain, heir))
+            all.searched[node->id][heir] = latest->epoch; /* a later split makes it from this one */
+    if (latest->is_remembered && (latest->nodes >> node->id & 1U) == 0)
+        search_lost_history(node, chain, latest);
+}
+
+static void watch_roles(const struct sim_process *node)
+{
+    for (uint32_t chain = 0; chain < SIM_CHAINS_MAX; chain++) {
+        struct cn_chain_view view;
+        if (restarts_epoch(chain) > all.searched[node->id][chain] &&
+            cn_core_view(sim_node_core(node), chain, &view) && view.role != CN_ROLE_NONE &&
+            view.epoch >= restarts_epoch(chain))
+            expect_no_lost_history(node, chain, UINT64_MAX);
+    }
+}
+
+/* ---- stale replicas ---- */
+
+static bool read_state(const struct kv *kv, uint32_t chain, struct cn_state_row *ret_state)
+{
+    struct cn_key key = cn_key_state(chain);
+    struct buf *value = NULL;
+    (void)kv_get(kv, CN_FAMILY_META, cn_key_slice(&key), &value);
+    bool is_there = value != NULL && cn_state_row_decode(buf_slice(value), ret_state);
+    buf_unref(value);
+    return is_there;
+}
+
+/* A replica without a role still applies its log (R62, R66), and purges what that has released. */
+static bool follows_log(const struct trial *trial, uint32_t chain, const struct row *row)
+{
+    struct cn_state_row before;
+    struct cn_state_row after;
+    struct cn_chunk_name chunk;
+    if (row->family == CN_FAMILY_CHUNKS && cn_chunk_name_of(row->key, &chunk)) {
+        struct cn_key purge = cn_key_upload(chain, chunk.upload);
+        if (has_key(&trial->before, CN_FAMILY_PURGE, cn_key_slice(&purge)))
+            return true;
+    }
+    return read_state(&trial->before, chain, &before) && read_state(&trial->after, chain, &after) &&
+           origin_compare(after.committed, before.committed) > 0;
+}
+
+static bool is_set_aside_key(struct slice key)
+{
+    return bytes_get_u32(key.data) >= CN_SET_ASIDE_FIRST && bytes_get_u32(key.data) != CN_FRAGMENTS;
+}
+
+static bool is_moved_aside(const struct trial *trial, const struct row *row)
+{
+    bool is_moved = false;
+    for (size_t i = 0; i < trial->batch->count && !is_moved; i++) {
+        const struct kv_op *op = &trial->batch->ops[i];
+        if (op->kind != KV_OP_PUT || op->family != row->family || !is_set_aside_key(op->key))
+            continue;
+        struct buf *value = kv_memory_value_of(op);
+        is_moved = slice_equal(buf_slice(value), row->value);
+        buf_unref(value);
+    }
+    return is_moved;
+}
+
+/* These hold nothing of their own: the record that shows the newest version (R53), and that of a
+ * transaction, whose puts are set aside as objects (R83). */
+static bool goes_with_moved_records(const struct trial *trial, uint32_t chain,
+                                    const struct row *row)
+{
+    struct cn_object_key name;
+    struct cn_object_row object;
+    struct wire_copy copy = {0};
+    if (row->family != CN_FAMILY_OBJECTS || !cn_object_key_decode(row->key, &name) ||
+        !cn_object_row_decode(row->value, &object) ||
+        (name.bucket != CN_TXN_BUCKET && (object.kind & CN_VERSION_SHOWN) == 0))
+        return false;
+    while (cn_set_aside_needed_next(&trial->before, copy.number + 1, &copy) == ERR_OK)
+        if (copy.chain == chain && copy.state == WIRE_COPY_MOVING)
+            return true;
+    return false;
+}
+
+/* A child that a split has begun, and that never served here, is only a part of its parent. */
+static bool is_unused_child(const struct trial *trial, uint32_t chain)
+{
+    struct cn_state_row state;
+    if (orders_chain(chain) == NULL)
+        return true;
+    for (uint32_t parent = 0; parent < chain && !orders_had_role(trial->node, chain); parent++)
+        if (orders_is_ancestor(parent, chain) && read_state(&trial->after, parent, &state))
+            return true;
+    return false;
+}
+
+static void judge_stale_row(struct trial *trial, const struct row *row)
+{
+    uint32_t chain = bytes_get_u32(row->key.data);
+    if (has_role(trial->node, chain) || follows_log(trial, chain, row))
+        return;
+    if (is_moved_aside(trial, row) || goes_with_moved_records(trial, chain, row)) {
+        all.counts.judged[DELETION_MOVED_ASIDE]++;
+        return;
+    }
+    const struct order *order =
+        order_for_copy(trial->node, (struct wire_retired){WIRE_RETIRED_REPLICA, chain, 0, 0});
+    if (order == NULL) {
+        if (!is_unused_child(trial, chain))
+            fail(trial->node, row, "which no committed order names");
+        return;
+    }
+    all.counts.judged[DELETION_STALE_REPLICA]++;
+    expect_no_lost_history(trial->node, chain, order->proposed_us);
+    note_margin(trial, row, margin_of_row(&trial->survey, order, row));
+}
+
+/* ---- a batch ---- */
+
+static void judge_row(struct trial *trial, const struct row *row)
+{
+    if (has_key(&trial->after, row->family, row->key))
+        return;
+    if (row->family == CN_FAMILY_CHUNKS && cn_is_fragment_key(row->key))
+        judge_fragment(trial, row);
+    else if (is_set_aside_key(row->key))
+        judge_set_aside(trial, row);
+    else
+        judge_stale_row(trial, row);
+}
+
+/* A row that cannot be read is no loss. */
+static void judge_op(struct trial *trial, const struct kv_op *op)
+{
+    if (op->kind != KV_OP_DELETE_RANGE) {
+        struct buf *value = NULL;
+        if (kv_get(&trial->before, op->family, op->key, &value) == ERR_OK && value != NULL)
+            judge_row(trial, &(struct row){op->family, op->key, buf_slice(value)});
+        buf_unref(value);
+        return;
+    }
+    struct kv_scan rows = kv_scan_begin(&trial->before, op->family, op->key, op->value);
+    do {
+        while (kv_scan_next(&rows))
+            judge_row(trial, &(struct row){op->family, rows.key, rows.value});
+    } while (kv_iterator_pass_damaged(&trial->before, rows.iterator, &rows.key));
+    (void)kv_scan_end(&rows);
+}
+
+/* What a replica or a joining replica deletes of its own chain is the other judges' matter. */
+static bool is_to_be_judged(const struct sim_process *node, const struct kv_op *op)
+{
+    if (op->kind == KV_OP_PUT || (op->family != CN_FAMILY_OBJECTS &&
+                                  op->family != CN_FAMILY_CHUNKS && op->family != CN_FAMILY_MULTI))
+        return false;
+    if (op->key.length < sizeof(uint32_t))
+        return true;
+    uint32_t chain = bytes_get_u32(op->key.data);
+    struct cn_key end = cn_key_chain(chain + 1);
+    bool leaves_chain = op->kind == KV_OP_DELETE_RANGE &&
+                        (op->value.length == 0 || slice_compare(op->value, cn_key_slice(&end)) > 0);
+    return leaves_chain || chain >= SIM_CHAINS_MAX || !has_role(node, chain);
+}
+
+void deletions_judge(const struct sim_process *node, const struct kv_batch *batch)
+{
+    orders_observe_batch(node, batch);
+    losses_observe_batch(node, batch);
+    if (restarts_count() > 0)
+        watch_roles(node);
+    size_t first = 0;
+    while (first < batch->count && !is_to_be_judged(node, &batch->ops[first]))
+        first++;
+    if (first == batch->count)
+        return;
+    struct kv_memory *before = disk_preview(sim_node_disk(node));
+    struct kv_memory *after = kv_memory_clone(before);
+    enum err err = kv_memory_apply(after, batch);
+    PRE(err == ERR_OK);
+    struct trial trial = {.node = node,
+                          .batch = batch,
+                          .before = kv_memory_interface(before),
+                          .after = kv_memory_interface(after)};
+    survey_init(&trial.survey, node);
+    for (size_t i = first; i < batch->count && !node->world->failed; i++)
+        if (is_to_be_judged(node, &batch->ops[i]))
+            judge_op(&trial, &batch->ops[i]);
+    survey_release(&trial.survey);
+    kv_memory_free(after);
+    kv_memory_free(before);
+}

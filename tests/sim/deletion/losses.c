@@ -1,0 +1,96 @@
+#include "tests/sim/deletion/losses.h"
+
+#include <string.h>
+
+#include "base/buf.h"
+#include "base/hash.h"
+#include "chainnode/core/cn_core.h"
+#include "chainnode/core/format/chunk_record.h"
+#include "chainnode/core/format/fragment_record.h"
+#include "chainnode/core/format/rows_codec.h"
+
+enum { REPORT_US = 3000000, CHAIN_BYTES = 4 };
+
+static struct {
+    struct world *world;
+    uint64_t disks_us[SIM_NODES_MAX + 1]; /* the latest loss of each; 0: none */
+    struct map rows;                      /* hash -> since when it is known, or UINT64_MAX */
+} all;
+
+void losses_init(struct world *world)
+{
+    all.world = world;
+    map_init(&all.rows);
+}
+
+void losses_release(void)
+{
+    size_t cursor = 0;
+    for (void *known_us; (known_us = map_next(&all.rows, &cursor, NULL)) != NULL;)
+        mem_free(known_us);
+    map_release(&all.rows);
+    memset(&all, 0, sizeof all);
+}
+
+/* Without the chain. A fragment's mark has the same hash as the fragment. */
+static uint64_t hash_of(const struct sim_process *node, unsigned family, struct slice key)
+{
+    return hash_bytes(slice_of(key.data + CHAIN_BYTES, key.length - CHAIN_BYTES),
+                      (uint64_t)sim_node_identity(node) * CN_FAMILY_COUNT + family);
+}
+
+void losses_note_disk(const struct sim_process *node)
+{
+    all.disks_us[sim_node_identity(node)] = all.world->now_us;
+}
+
+void losses_note_row(const struct sim_process *node, unsigned family, struct slice key)
+{
+    uint64_t *known_us = mem_alloc(sizeof *known_us);
+    *known_us = UINT64_MAX;
+    mem_free(map_put(&all.rows, hash_of(node, family, key), known_us));
+}
+
+static void note_mark(const struct sim_process *node, struct slice key)
+{
+    uint64_t *known_us = map_get(&all.rows, hash_of(node, CN_FAMILY_CHUNKS, key));
+    if (known_us != NULL && *known_us == UINT64_MAX)
+        *known_us = all.world->now_us;
+}
+
+void losses_observe_batch(const struct sim_process *node, const struct kv_batch *batch)
+{
+    for (size_t i = 0; all.rows.count > 0 && i < batch->count; i++) {
+        const struct kv_op *op = &batch->ops[i];
+        struct cn_chunk_name name;
+        if (op->family != CN_FAMILY_META || op->kind != KV_OP_PUT)
+            continue;
+        if (cn_bad_key_decode(op->key, &name)) {
+            struct cn_key key = cn_key_chunk(name.chain, name.upload, name.index);
+            note_mark(node, cn_key_slice(&key));
+        } else if (op->key.length == CN_SCOPE_STRIPE && bytes_get_u32(op->key.data) == CN_WANTED) {
+            note_mark(node, op->key);
+        }
+    }
+}
+
+bool losses_have_row(const struct sim_process *node, unsigned family, struct slice key)
+{
+    return map_get(&all.rows, hash_of(node, family, key)) != NULL;
+}
+
+static bool is_news(const struct order *order, uint64_t known_us)
+{
+    return known_us == UINT64_MAX || known_us + REPORT_US > order->proposed_us;
+}
+
+bool losses_excuse(const struct order *order, const struct sim_process *node, unsigned family,
+                   struct slice key)
+{
+    uint32_t id = sim_node_identity(node);
+    if ((order->successors >> id & 1U) != 0 && all.disks_us[id] != 0 &&
+        is_news(order, all.disks_us[id]))
+        return true;
+    const uint64_t *known_us = map_get(&all.rows, hash_of(node, family, key));
+    return known_us != NULL && is_news(order, *known_us);
+}

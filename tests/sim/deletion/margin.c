@@ -1,0 +1,283 @@
+#include "tests/sim/deletion/margin.h"
+
+#include "base/hash.h"
+#include "chainnode/core/chunks/references.h"
+#include "chainnode/core/format/chunk_record.h"
+#include "chainnode/core/format/disk_chains.h"
+#include "chainnode/core/format/rows_codec.h"
+#include "chainnode/core/format/set_aside_stored.h"
+#include "tests/sim/check/restarts.h"
+#include "tests/sim/coding/stripes.h"
+#include "tests/sim/deletion/losses.h"
+
+void survey_init(struct survey *survey, const struct sim_process *node)
+{
+    *survey = (struct survey){.node = node};
+    map_init(&survey->uploads);
+}
+
+void survey_release(struct survey *survey)
+{
+    for (uint32_t id = 1; id <= SIM_NODES_MAX; id++)
+        kv_memory_free(survey->disks[id]);
+    map_release(&survey->uploads);
+}
+
+/* ---- disks ---- */
+
+/* The node that has the disk of node `id` at the moment. */
+static const struct sim_process *node_with(const struct survey *survey, uint32_t id)
+{
+    const struct sim_process *node = process_find(survey->node->world, SIM_NODE, id);
+    return process_find(survey->node->world, SIM_NODE, sim_node_identity(node));
+}
+
+static struct kv disk_of(struct survey *survey, uint32_t id)
+{
+    if (survey->disks[id] == NULL)
+        survey->disks[id] = disk_preview(sim_node_disk(node_with(survey, id)));
+    return kv_memory_interface(survey->disks[id]);
+}
+
+/* A disk that was taken out of the cluster is no margin. */
+static bool counts(const struct survey *survey, uint32_t id)
+{
+    const struct sim_process *node = process_find(survey->node->world, SIM_NODE, id);
+    return !node->is_retired || (node->is_donor && !node->is_standing_by);
+}
+
+/* NULL if it is absent or unreadable. */
+static struct buf *get_in(struct survey *survey, uint32_t id, uint32_t chain, unsigned family,
+                          struct slice key)
+{
+    struct kv kv = disk_of(survey, id);
+    struct buf *moved = buf_copy(key);
+    struct buf *value = NULL;
+    bytes_put_u32(moved->data, chain);
+    (void)kv_get(&kv, family, buf_slice(moved), &value);
+    buf_unref(moved);
+    return value;
+}
+
+/* None unless the disk has a complete replica. */
+static struct origin position_on(struct survey *survey, uint32_t id, uint32_t chain)
+{
+    struct kv kv = disk_of(survey, id);
+    struct cn_key key = cn_key_state(chain);
+    struct buf *value = NULL;
+    struct cn_state_row state = {0};
+    (void)kv_get(&kv, CN_FAMILY_META, cn_key_slice(&key), &value);
+    bool is_complete =
+        value != NULL && cn_state_row_decode(buf_slice(value), &state) && !state.is_syncing;
+    buf_unref(value);
+    return is_complete ? state.committed : (struct origin){0};
+}
+
+/* The replica that has applied the most says what the chain still refers to. 0: none is left. */
+static uint32_t foremost(struct survey *survey, uint32_t chain)
+{
+    const struct plan_row *row = orders_chain(chain);
+    uint32_t best = 0;
+    struct origin best_position = {0};
+    for (uint32_t i = 0; i < row->members_count; i++) {
+        struct origin position = position_on(survey, row->members[i].node, chain);
+        if (origin_compare(position, best_position) > 0) {
+            best = row->members[i].node;
+            best_position = position;
+        }
+    }
+    return best;
+}
+
+/* ---- chunks ---- */
+
+static uint64_t hash_of_upload(uint32_t chain, struct id128 upload)
+{
+    return hash_bytes(slice_of(&upload, sizeof upload), chain);
+}
+
+static void add_uploads(struct survey *survey, uint32_t id, uint32_t chain, unsigned family)
+{
+    struct kv kv = disk_of(survey, id);
+    struct cn_key from = cn_key_chain(chain);
+    struct cn_key to = cn_key_chain(chain + 1);
+    struct kv_scan records = kv_scan_begin(&kv, family, cn_key_slice(&from), cn_key_slice(&to));
+    do {
+        while (kv_scan_next(&records)) {
+            struct cn_references references;
+            struct cn_reference reference;
+            bool is_read = cn_references_of_record(family, records.key, records.value, &references);
+            while (is_read && cn_references_next(&references, &reference))
+                (void)map_put(&survey->uploads, hash_of_upload(chain, reference.upload), survey);
+        }
+    } while (kv_iterator_pass_damaged(&kv, records.iterator, &records.key));
+    (void)kv_scan_end(&records);
+}
+
+static bool is_referenced(struct survey *survey, uint32_t chain, struct id128 upload)
+{
+    for (uint32_t c = 0; !survey->has_uploads && orders_chain(c) != NULL; c++) {
+        uint32_t id = foremost(survey, c);
+        if (id == 0)
+            continue;
+        add_uploads(survey, id, c, CN_FAMILY_OBJECTS);
+        add_uploads(survey, id, c, CN_FAMILY_MULTI);
+    }
+    survey->has_uploads = true;
+    return map_get(&survey->uploads, hash_of_upload(chain, upload)) != NULL;
+}
+
+/* A stub stands for its chunk, unless its fragments were deleted (D124). */
+static bool is_chunk(struct slice record)
+{
+    struct wire_stub stub;
+    if (!wire_stub_parse(record, &stub))
+        return cn_chunk_is_intact(record);
+    const struct stripe *stripe = stripe_find(&stub.stripe);
+    return stripe != NULL && stripe->deleted == 0;
+}
+
+/* ---- rows of a stale replica ---- */
+
+static bool has_row(struct survey *survey, uint32_t id, uint32_t chain, const struct row *row)
+{
+    struct buf *value = get_in(survey, id, chain, row->family, row->key);
+    bool is_there = value != NULL &&
+                    (row->family == CN_FAMILY_CHUNKS ? is_chunk(buf_slice(value))
+                                                     : slice_equal(buf_slice(value), row->value));
+    buf_unref(value);
+    return is_there;
+}
+
+static bool is_needed(struct survey *survey, uint32_t chain, const struct row *row)
+{
+    struct cn_chunk_name name;
+    if (row->family == CN_FAMILY_CHUNKS)
+        return cn_chunk_name_of(row->key, &name) && is_chunk(row->value) &&
+               is_referenced(survey, chain, name.upload);
+    uint32_t id = foremost(survey, chain);
+    return id != 0 && has_row(survey, id, chain, row) &&
+           !losses_have_row(survey->node, row->family, row->key);
+}
+
+/* A replica that has applied less than the stale one has the rest in its log. */
+static bool has_row_in_log(struct survey *survey, uint32_t id, uint32_t chain,
+                           const struct row *row)
+{
+    struct origin own = position_on(survey, id, chain);
+    struct cn_object_row record;
+    if (origin_is_none(own) || !cm_row_has_node(orders_chain(chain), id))
+        return false;
+    if (row->family == CN_FAMILY_OBJECTS && cn_object_row_decode(row->value, &record))
+        return origin_compare(own, record.version) < 0;
+    return row->family == CN_FAMILY_MULTI &&
+           origin_compare(own, position_on(survey, foremost(survey, chain), chain)) < 0;
+}
+
+/* The set of the nodes that have the row or are excused. The one that deletes may serve a child. */
+static uint32_t find_copies(struct survey *survey, const struct order *order, uint32_t chain,
+                            const struct row *row)
+{
+    uint32_t holders = 0;
+    for (uint32_t id = 1; id <= survey->node->world->options.nodes; id++) {
+        if (id == survey->node->id && chain == bytes_get_u32(row->key.data))
+            continue;
+        bool is_there = counts(survey, id) &&
+                        (has_row(survey, id, chain, row) || has_row_in_log(survey, id, chain, row));
+        if (is_there || losses_excuse(order, node_with(survey, id), row->family, row->key))
+            holders |= 1U << id;
+    }
+    return holders;
+}
+
+/* A restart is a fault too: it may bring back a reference. */
+static bool is_restarted_since(uint32_t chain, const struct order *order)
+{
+    uint32_t cursor = 0;
+    for (const struct restart *restart; (restart = restarts_next_of_chain(chain, &cursor)) != NULL;)
+        if (restart->until_us >= order->proposed_us)
+            return true;
+    return false;
+}
+
+enum margin margin_of_row(struct survey *survey, const struct order *order, const struct row *row)
+{
+    enum margin margin = MARGIN_NOT_NEEDED;
+    for (uint32_t chain = 0; orders_chain(chain) != NULL; chain++) {
+        if (!orders_is_ancestor(bytes_get_u32(row->key.data), chain) ||
+            is_restarted_since(chain, order) || !is_needed(survey, chain, row))
+            continue;
+        uint32_t holders = find_copies(survey, order, chain, row);
+        if ((uint32_t)__builtin_popcount(holders) < orders_chain(chain)->replicas) {
+            world_trace(survey->node->world,
+                        "judge: chain %u needs a row that only the nodes of the set %#x have; the "
+                        "order is of %llu us",
+                        chain, holders, (unsigned long long)order->proposed_us);
+            return MARGIN_SHORT;
+        }
+        margin = MARGIN_FULL;
+    }
+    return margin;
+}
+
+/* ---- fragments ---- */
+
+static bool has_stub(struct survey *survey, uint32_t id, uint32_t chain,
+                     const struct wire_stripe *stripe)
+{
+    struct kv kv = disk_of(survey, id);
+    struct wire_stub stub;
+    const struct cn_chunk_name name = {chain, stripe->upload, stripe->index};
+    return cn_chunk_form_of(&kv, name, &stub) == CN_CHUNK_STUB &&
+           wire_stripe_equal(&stub.stripe, stripe);
+}
+
+bool survey_has_fragment(struct survey *survey, const struct order *order,
+                         const struct wire_stub *stub, unsigned slot)
+{
+    const struct stripe *stripe = stripe_find(&stub->stripe);
+    struct cn_fragment_key key = stripe_key(stripe, slot);
+    for (uint32_t id = 1; id <= survey->node->world->options.nodes; id++) {
+        const struct sim_process *node = node_with(survey, id);
+        if (id == survey->node->id && slot == survey->slot)
+            continue;
+        if ((counts(survey, id) && stripe_is_durable_on(stripe, slot, node->id)) ||
+            losses_excuse(order, node, CN_FAMILY_CHUNKS, cn_fragment_key_slice(&key)))
+            return true;
+    }
+    return false;
+}
+
+enum margin margin_of_stripe(struct survey *survey, const struct order *order,
+                             const struct wire_stub *stub)
+{
+    uint32_t chain = orders_chain_of_stripe(&stub->stripe);
+    uint32_t id = foremost(survey, chain);
+    bool is_needed = id != 0 && has_stub(survey, id, chain, &stub->stripe) &&
+                     !is_restarted_since(chain, order) &&
+                     is_referenced(survey, chain, stub->stripe.upload);
+    for (unsigned slot = 0; is_needed && slot < erasure_width(stub->shape); slot++)
+        if (!survey_has_fragment(survey, order, stub, slot)) {
+            world_trace(survey->node->world,
+                        "judge: no other node has slot %u; the order is of %llu us", slot,
+                        (unsigned long long)order->proposed_us);
+            return MARGIN_SHORT;
+        }
+    return is_needed ? MARGIN_FULL : MARGIN_NOT_NEEDED;
+}
+
+uint32_t survey_find_set_aside(struct survey *survey, const struct wire_stub *stub)
+{
+    if (restart_after_stripe(&stub->stripe) == NULL)
+        return 0;
+    for (uint32_t id = 1; id <= survey->node->world->options.nodes; id++) {
+        if (!counts(survey, id))
+            continue;
+        struct kv kv = disk_of(survey, id);
+        struct wire_copy copy = {0};
+        while (cn_set_aside_needed_next(&kv, copy.number + 1, &copy) == ERR_OK)
+            if (has_stub(survey, id, copy.number, &stub->stripe))
+                return id;
+    }
+    return 0;
+}
