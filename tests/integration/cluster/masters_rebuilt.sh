@@ -142,7 +142,11 @@ is_closed APP shop/open
 expect 403 older FILE shop/open
 refused 2 'is opened with' "$catena" admin restore-discard s3 --yes
 must admin restore-discard lifecycle coded --yes
+must admin restore-discard --yes # none of these names the policy, so it stays
+must admin restore-discard policy --yes
+must admin restore-discard all shop --yes
 must admin restore-confirm
+grep -q restore-discard "$work/out" && complain "the hint leads to a discard"
 shows 'shop/secret'
 shows 'WITHOUT a policy'
 shows 'Set them first: access keys'

@@ -29,6 +29,8 @@ struct review {
     unsigned kinds;
     const char *bucket; /* NULL: all */
     unsigned count;     /* of the items shown */
+    bool has_closed;    /* one of the buckets is closed */
+    bool has_spared;    /* a discard has left something, because it was not named */
     struct json json;
 };
 
@@ -129,6 +131,23 @@ static void show_section(struct review *review, const char *bucket, struct slice
     }
 }
 
+/* R155: a closed bucket's policy and lifecycle rules may have been set after the rebuild, and look
+ * the same as the old master's. So they are discarded only by kind and bucket. */
+static unsigned spare_unnamed(struct review *review, const char *bucket, unsigned kinds,
+                              bool is_first)
+{
+    bool is_named = review->bucket != NULL && review->kinds != PAUSED_ALL;
+    unsigned spared = is_named ? 0 : kinds & (1u << PAUSED_POLICY | 1u << PAUSED_LIFECYCLE);
+    for (unsigned kind = 0; kind < PAUSED_KINDS && is_first; kind++)
+        if ((spared & 1u << kind) != 0)
+            cli_note(review->cli,
+                     "%s %s is kept: it may have been set after the rebuild. To discard it, name "
+                     "both its kind and its bucket",
+                     paused_name((enum paused_kind)kind), bucket);
+    review->has_spared = review->has_spared || spared != 0;
+    return kinds & ~spared;
+}
+
 /* CATENA_CONDITION_FAILED: the configuration changed meanwhile. */
 static enum catena_status review_once(struct review *review, const char *bucket, bool is_first)
 {
@@ -141,8 +160,10 @@ static enum catena_status review_once(struct review *review, const char *bucket,
         return status;
     struct slice document = slice_of(bytes, length);
     unsigned kinds = paused_kinds(document) & review->kinds;
-    if (!review->is_confirmed)
-        kinds &= ~(1u << PAUSED_S3);
+    bool is_closed = (paused_kinds(document) & 1u << PAUSED_S3) != 0;
+    review->has_closed = review->has_closed || is_closed;
+    if (!review->is_confirmed && is_closed)
+        kinds = spare_unnamed(review, bucket, kinds & ~(1u << PAUSED_S3), is_first);
     for (unsigned kind = 0; kind < PAUSED_KINDS && is_first; kind++)
         if ((kinds & 1u << kind) != 0)
             show_section(review, bucket, document, (enum paused_kind)kind);
@@ -271,6 +292,8 @@ static void print_result(struct review *review)
         json_text(&review->json, "result", review->is_acting ? result : "shown");
     } else if (review->cli->is_quiet) {
         return;
+    } else if (review->count == 0 && review->has_spared) {
+        (void)printf("Nothing was changed.\n");
     } else if (review->count == 0 && !review->is_confirmed && review->kinds == PAUSED_ALL &&
                review->bucket == NULL) {
         (void)printf("no bucket configuration is paused; `catena admin restore-confirm` shows "
@@ -280,6 +303,11 @@ static void print_result(struct review *review)
                      review->cli->operand_count > 1 ? " of that kind" : "");
     } else if (review->is_acting) {
         (void)printf("%s\n", result);
+    } else if (review->is_confirmed && review->has_closed) {
+        (void)printf(
+            "Nothing was changed. Policies and lifecycle rules that you have set since the "
+            "rebuild are listed too.\nCorrect what is wrong or missing by setting it "
+            "again, then repeat this command with --yes.\n");
     } else if (review->is_confirmed) {
         (void)printf("Nothing was changed. Remove what is outdated with `catena admin "
                      "restore-discard KIND BUCKET --yes`,\nthen repeat this command with --yes.\n");
