@@ -80,8 +80,13 @@ same "copies shown" "$(grep -c ' stale$' "$work/stdout")" 2
 must "$catena" admin chain-restart-from all 3 --dry-run --json
 jq -e '[.losses[] | select(.since_ms > 0 and .since_ms < now * 1000).chain] == [0, 1]' "$work/stdout" >/dev/null ||
     complain "from when on writes are lost: $(cat "$work/stdout")"
-must "$catena" admin chain-restart-from all 3 --yes
-same "chains that may lose parts of transactions" "$(grep -c 'part of transactions, since 2' "$work/stdout")" 2
+until_true 30 "node 1 is down" status_is '.nodes[0].state != "alive" and .nodes[0].state != "suspect"'
+refused 2 'node 1 is not alive.*start it' "$catena" admin chain-restart-from all 1 --yes
+for chains in 0 all; do # the second command leaves out the chain of the first
+    must "$catena" admin chain-restart-from "$chains" 3 --yes
+    same "chains that may lose parts of transactions" "$(grep -c 'part of transactions, since 2' "$work/stdout")" 1
+    same "chains without a copy" "$(grep -c 'restart empty' "$work/stdout")" 0
+done
 same "objects after the restart" "$("$catena" ls -r data | wc -l)" 40
 put data/old/1 later
 must "$catena" rm data/old/2 data/old/3

@@ -7,9 +7,10 @@
 #include "tools/catena/admin/admin_rescue.h"
 #include "tools/catena/admin/copies_view.h"
 #include "tools/catena/common/name.h"
+#include "tools/catena/common/progress.h"
 #include "tools/shared/cluster_view.h"
 
-enum { LOOK_MS = 200, LEVEL_SET_ASIDE = 6, LEVEL_FEEDS = 10 };
+enum { LOOK_MS = 200, ACTIVATION_MS = 5000, LEVEL_SET_ASIDE = 6, LEVEL_FEEDS = 10 };
 
 struct restart {
     struct cli *cli;
@@ -263,6 +264,56 @@ static void warn_of_consequences(const struct restart *restart)
                                "watch --history off BUCKET for every watched bucket");
 }
 
+/* Whether the chosen chains from `first` to before `end` have a live replica by now. */
+static bool live_now(const struct restart *restart, uint32_t first, size_t end)
+{
+    struct catena_cluster *cluster = NULL;
+    bool all_live = catena_cluster_get(restart->cli->client, &cluster) == CATENA_OK &&
+                    cluster->chain_count >= end;
+    for (uint32_t chain = first; all_live && chain < end; chain++)
+        all_live = !restart->is_chosen[chain] || view_chain_lives(cluster, &cluster->chains[chain]);
+    catena_cluster_free(cluster);
+    return all_live;
+}
+
+/* Until a restart is in the map, the next command would take its chain for one without a copy. */
+static void await_restarts(const struct restart *restart)
+{
+    uint64_t deadline_ms = clock_ms() + ACTIVATION_MS;
+    while (restart->chosen_count > 0 && !live_now(restart, 0, restart->cluster->chain_count) &&
+           clock_ms() < deadline_ms)
+        (void)poll(NULL, 0, LOOK_MS / 4);
+}
+
+static enum cli_exit restart_chain(struct restart *restart, uint32_t chain)
+{
+    struct cli *cli = restart->cli;
+    const struct catena_node *node = view_node(restart->cluster, restart->node);
+    enum catena_status status = catena_admin_chain_restart_from(cli->client, chain, restart->node);
+    if (status == CATENA_OK) {
+        cli_done(cli, "chain %" PRIu32 " restarts from node %" PRIu32, chain, restart->node);
+        return CLI_OK;
+    }
+    if (status == CATENA_INVALID && node == NULL)
+        return cli_error(cli, CLI_NOT_FOUND, "admin chain-restart-from: %s", catena_error_text());
+    if (status == CATENA_INVALID && !view_node_is_confirmed(node))
+        return cli_status_error(cli, status, "start it, or name a node that runs",
+                                "admin chain-restart-from: node %" PRIu32 " is not alive",
+                                restart->node);
+    char *why = cli_format("%s", catena_error_text());
+    enum cli_exit exit = CLI_OK;
+    if (status == CATENA_BUSY && strcmp(restart->list, "all") == 0 &&
+        live_now(restart, chain, chain + 1)) {
+        cli_note(cli, "chain %" PRIu32 " has a live replica by now and needs no restart", chain);
+        restart->is_chosen[chain] = false;
+        restart->chosen_count--;
+    } else {
+        exit = cli_status_error(cli, status, why, "admin chain-restart-from");
+    }
+    free(why);
+    return exit;
+}
+
 static enum cli_exit restart_chains(struct restart *restart)
 {
     struct cli *cli = restart->cli;
@@ -273,18 +324,12 @@ static enum cli_exit restart_chains(struct restart *restart)
         return exit;
     if (restart->chosen_count > 0 && restart->cluster->features < LEVEL_SET_ASIDE && !cli->is_json)
         cli_note(cli, "%s", consequence(restart));
-    for (uint32_t chain = 0; chain < restart->cluster->chain_count; chain++) {
-        if (!restart->is_chosen[chain])
-            continue;
-        enum catena_status status =
-            catena_admin_chain_restart_from(cli->client, chain, restart->node);
-        if (status == CATENA_INVALID && node == NULL)
-            return cli_error(cli, CLI_NOT_FOUND, "admin chain-restart-from: %s",
-                             catena_error_text());
-        if (status != CATENA_OK)
-            return cli_status_error(cli, status, NULL, "admin chain-restart-from");
-        cli_done(cli, "chain %" PRIu32 " restarts from node %" PRIu32, chain, restart->node);
-    }
+    for (uint32_t chain = 0; chain < restart->cluster->chain_count && exit == CLI_OK; chain++)
+        if (restart->is_chosen[chain])
+            exit = restart_chain(restart, chain);
+    if (exit != CLI_OK)
+        return exit;
+    await_restarts(restart);
     if (gives_up_records(restart) && !cli->is_json)
         cli_note(
             cli,
