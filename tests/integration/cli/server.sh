@@ -445,6 +445,13 @@ case_master_lost() {
     say "the disk with the former master returns"
     serve a b c && store_files && stop server
     serve former a b c && await replicated && check_files && stop server
+    say "a restore beside a master says what to move aside"
+    cp b/master.backup current
+    serve --restore current a b c && stop server
+    must grep 'restore_ignored directory=.*/a/master' log
+    mv a/master a/master.old
+    serve --restore current a b c && check_files && stop server
+    must grep 'event=restored' log
 }
 
 case_rebuilt() {
@@ -519,7 +526,23 @@ case_up_rebuilt() {
     must catena up --dir c
     must catena down --dir c
     rm -r c/master-?
-    must catena up --dir c --rebuild-masters
+    refused 1 'catena up --dir .* --rebuild-masters' catena up --dir c
+    must catena down --dir c
+
+    say "a rebuild that waits for a node says so, and is repeated without a stop"
+    mv c/node-3 node-3 && touch c/node-3
+    catena up --dir c --rebuild-masters --wait 3 2>said && die "the rebuild has not waited"
+    must grep 'node 3 is not connected' said
+    must test "$(wc -l <said)" -le 5
+    refused 1 'is being rebuilt' catena up --dir c
+    rm c/node-3 && mv node-3 c/node-3
+    say "it is interrupted, and a plain start finishes it"
+    catena up --dir c --rebuild-masters --wait 1ms 2>said && die "the rebuild has not ended early"
+    until_true 60 "the master is rebuilt" test -e c/master-1/rebuilt
+    must catena down --dir c
+    must catena up --dir c
+    is 3 "$(catena status --json | jq '.masters | length')"
+    must test ! -e c/rebuilding
     check_files
     must catena admin restore-confirm --yes
     must catena status --check

@@ -303,8 +303,8 @@ static enum cli_exit bring_up(struct up *up, const char *dir, uint32_t wait_ms)
     size_t started = 0;
     struct catena_cluster *view = NULL;
     up->deadline_ms = clock_ms() + wait_ms;
-    if (up->cli->values[UP_REBUILD_MASTERS] != NULL)
-        exit = up_rebuild_masters(up, up->cli->values[UP_WITHOUT]);
+    exit = up_rebuild_masters(up, up->cli->values[UP_REBUILD_MASTERS] != NULL,
+                              up->cli->values[UP_WITHOUT]);
     if (exit == CLI_OK)
         exit = local_start_missing(up->cli, &up->cluster, up->binaries, &started);
     if (exit == CLI_OK)

@@ -17,6 +17,7 @@ struct up {
     const char *waits_for; /* for the message when time is up, and the line on the terminal */
     bool is_told;          /* a waiting line was printed */
     bool has_paused_keys;  /* a rebuild has taken them from the old master */
+    const struct local_process *rebuilding; /* the master whose rebuild is awaited, or NULL */
 };
 
 /* ---- up_wait.c ---- */
@@ -33,8 +34,13 @@ enum cli_exit up_wait_for_leader(struct up *up);
 /* ---- up_rebuild.c ---- */
 
 /* Starts the nodes of a stopped cluster, rebuilds one master from them, and replaces the others.
- * `without`: lost nodes, or NULL. Prints the error. */
-enum cli_exit up_rebuild_masters(struct up *up, const char *without);
+ * Unless `is_ordered`, it only finishes a rebuild that was interrupted after its master was
+ * rebuilt. `without`: lost nodes, or NULL. Prints the error. */
+enum cli_exit up_rebuild_masters(struct up *up, bool is_ordered, const char *without);
+/* Prints what up->rebuilding waits for, and how to go on. */
+void up_explain_rebuild(const struct up *up);
+/* For a master that has ended: prints how to rebuild, if most masters have lost their state. */
+void up_offer_rebuild(const struct up *up);
 
 /* ---- up_print.c ---- */
 

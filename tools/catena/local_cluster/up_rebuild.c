@@ -1,17 +1,69 @@
 /* up --rebuild-masters: the steps of docs/backup.md, "Rebuild the masters", for a local cluster. */
 #include <errno.h>
 #include <limits.h>
+#include <signal.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "base/paused.h"
+#include "base/system/file.h"
 #include "base/text.h"
 #include "tools/catena/common/progress.h"
 #include "tools/catena/local_cluster/local_start.h"
 #include "tools/catena/local_cluster/up.h"
 
-enum { ADD_RETRY_US = 100000 };
+enum { ADD_RETRY_US = 100000, STOP_MS = 20000 };
+
+/* How far a rebuild has come. It is kept in DIR/rebuilding until the rebuild is complete. */
+struct rebuild {
+    struct local_process *first; /* the master that is rebuilt; NULL: no rebuild has begun */
+    bool has_keys;               /* it had its former state */
+    bool are_others_aside;       /* their directories are new ones */
+};
+
+static const char *record_path(const struct up *up, char path[PATH_MAX])
+{
+    return text_format(path, PATH_MAX, "%s/rebuilding", up->cluster.dir);
+}
+
+/* Three digits: the master's index, and the two flags. */
+static enum cli_exit record(const struct up *up, const struct rebuild *rebuild)
+{
+    char path[PATH_MAX];
+    char line[16];
+    text_format(line, sizeof line, "%d%d%d\n", (int)(rebuild->first - up->cluster.processes),
+                rebuild->has_keys, rebuild->are_others_aside);
+    enum err err = file_write(record_path(up, path), slice_of_text(line));
+    if (err == ERR_OK)
+        return CLI_OK;
+    return cli_error(up->cli, CLI_FAILED, "cannot write %s: %s", path, err_text(err));
+}
+
+static struct rebuild recall(struct up *up)
+{
+    char path[PATH_MAX];
+    char line[16] = "";
+    FILE *in = fopen(record_path(up, path), "re");
+    if (in == NULL)
+        return (struct rebuild){0};
+    bool is_read = fgets(line, sizeof line, in) != NULL;
+    (void)fclose(in);
+    if (!is_read || (uint32_t)(line[0] - '0') >= up->cluster.masters)
+        return (struct rebuild){0};
+    return (struct rebuild){.first = &up->cluster.processes[line[0] - '0'],
+                            .has_keys = line[1] == '1',
+                            .are_others_aside = line[2] == '1'};
+}
+
+static enum cli_exit forget(const struct up *up)
+{
+    char path[PATH_MAX];
+    if (unlink(record_path(up, path)) == 0)
+        return CLI_OK;
+    return cli_error(up->cli, CLI_FAILED, "cannot remove %s: %s", path, strerror(errno));
+}
 
 static bool has_file(const struct local_process *master, const char *name)
 {
@@ -56,25 +108,40 @@ static enum cli_exit set_aside(const struct up *up, const struct local_process *
     return cli_error(up->cli, CLI_FAILED, "cannot move %s aside: %s", master->dir, strerror(errno));
 }
 
-static enum cli_exit join(struct up *up, struct local_process *master)
+static enum cli_exit stop(const struct up *up, const struct local_process *master)
 {
-    size_t started = 0;
-    master->is_held = false;
-    master->options[0] = "--join";
-    enum cli_exit exit = set_aside(up, master);
-    if (exit == CLI_OK)
-        exit = local_start_missing(up->cli, &up->cluster, up->binaries, &started);
-    while (exit == CLI_OK) {
+    if (!local_process_is_alive(master))
+        return CLI_OK;
+    (void)kill(master->pid, SIGTERM);
+    if (local_pid_wait(master->pid, master->dir, STOP_MS))
+        return CLI_OK;
+    return cli_error(up->cli, CLI_FAILED, "master %u does not stop; first catena down --dir %s",
+                     master->id, up->cluster.dir);
+}
+
+static bool is_member(const struct up *up, const struct local_process *master)
+{
+    struct catena_cluster *view = NULL;
+    bool is_listed = catena_cluster_get(up->cli->client, &view) == CATENA_OK &&
+                     view_master(view, master->id) != NULL;
+    catena_cluster_free(view);
+    return is_listed;
+}
+
+static enum cli_exit add(const struct up *up, const struct local_process *master)
+{
+    while (!is_member(up, master)) {
         enum catena_status status =
             catena_admin_master_add(up->cli->client, master->id, master->address);
         if (status == CATENA_OK)
             break;
         if (clock_ms() >= up->deadline_ms || interrupt_seen())
-            return cli_status_error(up->cli, status, NULL, "cannot add master %u at %s", master->id,
-                                    master->address);
+            return cli_status_error(up->cli, status, NULL,
+                                    "cannot add master %u at %s (catena up tries again)",
+                                    master->id, master->address);
         (void)usleep(ADD_RETRY_US);
     }
-    return exit;
+    return CLI_OK;
 }
 
 /* The first that still has access keys and bucket configuration, if any has. */
@@ -86,40 +153,137 @@ static struct local_process *choose(struct local_cluster *cluster)
     return &cluster->processes[0];
 }
 
-enum cli_exit up_rebuild_masters(struct up *up, const char *without)
+/* Ends an earlier rebuild that has not rebuilt its master: this one may have other options. */
+static enum cli_exit abandon(struct up *up, bool is_ordered, struct rebuild *rebuild)
 {
-    struct local_cluster *cluster = &up->cluster;
-    struct local_process *first = choose(cluster);
-    size_t started = 0;
-    enum cli_exit exit = check(up);
-    up->has_paused_keys = has_state(first);
-    if (exit == CLI_OK && !up->has_paused_keys)
-        exit = set_aside(up, first);
-    if (exit != CLI_OK)
+    if (!is_ordered && local_process_is_alive(rebuild->first))
+        return cli_error(up->cli, CLI_FAILED,
+                         "master %u is being rebuilt: go on with --rebuild-masters, or give that "
+                         "up with catena down --dir %s",
+                         rebuild->first->id, up->cluster.dir);
+    enum cli_exit exit = stop(up, rebuild->first);
+    if (exit != CLI_OK || has_file(rebuild->first, "rebuilt")) /* at the last moment */
         return exit;
-    for (size_t i = 0; i < cluster->masters; i++)
-        cluster->processes[i].is_held = &cluster->processes[i] != first;
-    first->options[0] = "--rebuild";
-    first->options[1] = without == NULL ? NULL : "--without";
-    first->options[2] = without;
+    *rebuild = (struct rebuild){0};
+    return forget(up);
+}
+
+static enum cli_exit begin(struct up *up, struct rebuild *rebuild)
+{
+    enum cli_exit exit = check(up);
+    rebuild->first = choose(&up->cluster);
+    rebuild->has_keys = has_state(rebuild->first);
+    if (exit == CLI_OK && !rebuild->has_keys)
+        exit = set_aside(up, rebuild->first);
+    return exit == CLI_OK ? record(up, rebuild) : exit;
+}
+
+/* The others start only with new directories. From then on the first may need them for a quorum. */
+static enum cli_exit start(struct up *up, const struct rebuild *rebuild, const char *without)
+{
+    size_t started = 0;
+    for (size_t i = 0; i < up->cluster.masters; i++) {
+        struct local_process *master = &up->cluster.processes[i];
+        master->is_held = master != rebuild->first && !rebuild->are_others_aside;
+        master->options[0] = master == rebuild->first ? "--rebuild" : "--join";
+    }
+    rebuild->first->options[1] = without == NULL ? NULL : "--without";
+    rebuild->first->options[2] = without;
     up_wait_for(up, "the master to be rebuilt from the nodes");
-    exit = local_start_missing(up->cli, cluster, up->binaries, &started);
+    up->rebuilding = rebuild->are_others_aside ? NULL : rebuild->first;
+    enum cli_exit exit = local_start_missing(up->cli, &up->cluster, up->binaries, &started);
     if (exit == CLI_OK)
         exit = up_wait_for_leader(up);
+    up->rebuilding = NULL;
     up_end_waiting_line(up);
-    for (size_t i = 0; i < cluster->masters && exit == CLI_OK; i++)
-        if (cluster->processes[i].is_held)
-            exit = join(up, &cluster->processes[i]);
-    if (exit != CLI_OK)
-        return exit;
+    return exit;
+}
+
+static enum cli_exit set_others_aside(const struct up *up, struct rebuild *rebuild)
+{
+    enum cli_exit exit = CLI_OK;
+    for (size_t i = 0; i < up->cluster.masters && exit == CLI_OK; i++) {
+        const struct local_process *master = &up->cluster.processes[i];
+        if (master != rebuild->first && (exit = stop(up, master)) == CLI_OK)
+            exit = set_aside(up, master);
+    }
+    rebuild->are_others_aside = true;
+    return exit == CLI_OK ? record(up, rebuild) : exit;
+}
+
+static enum cli_exit finish(struct up *up)
+{
+    enum cli_exit exit = CLI_OK;
     cli_note(up->cli,
              "the masters are rebuilt, and S3 is closed. %s: %s. Then run catena admin "
              "restore-confirm%s",
              up->has_paused_keys ? "Check these, which are as old as the master's directory was"
                                  : "Set these again",
              PAUSED_NOT_ON_NODES, up->has_paused_keys ? ", and catena up for the gateway" : "");
-    if (up->has_paused_keys)
-        return CLI_OK;
-    cluster->access_key[0] = '\0'; /* it is lost, so a new one is made */
-    return local_cluster_write(up->cli, cluster);
+    if (!up->has_paused_keys) {
+        up->cluster.access_key[0] = '\0'; /* it is lost, so a new one is made */
+        exit = local_cluster_write(up->cli, &up->cluster);
+    }
+    return exit == CLI_OK ? forget(up) : exit;
+}
+
+enum cli_exit up_rebuild_masters(struct up *up, bool is_ordered, const char *without)
+{
+    enum cli_exit exit = CLI_OK;
+    struct rebuild rebuild = recall(up);
+    if (rebuild.first != NULL && !has_file(rebuild.first, "rebuilt"))
+        exit = abandon(up, is_ordered, &rebuild);
+    if (exit == CLI_OK && rebuild.first == NULL && is_ordered)
+        exit = begin(up, &rebuild);
+    if (exit != CLI_OK || rebuild.first == NULL)
+        return exit;
+    up->has_paused_keys = rebuild.has_keys;
+    if (!rebuild.are_others_aside && (exit = start(up, &rebuild, without)) == CLI_OK)
+        exit = set_others_aside(up, &rebuild);
+    if (exit == CLI_OK)
+        exit = start(up, &rebuild, without);
+    for (size_t i = 0; i < up->cluster.masters && exit == CLI_OK; i++)
+        exit = add(up, &up->cluster.processes[i]);
+    return exit == CLI_OK ? finish(up) : exit;
+}
+
+void up_explain_rebuild(const struct up *up)
+{
+    char *line = NULL;
+    char *last = NULL;
+    size_t size = 0;
+    FILE *in = fopen(up->rebuilding->log, "re");
+    while (in != NULL && getline(&line, &size, in) > 0) {
+        const char *text = strstr(line, "event=restoring ") == NULL ? NULL : strstr(line, "text=");
+        if (text == NULL)
+            continue;
+        free(last);
+        last = cli_format("%s", text + strlen("text="));
+    }
+    if (in != NULL)
+        (void)fclose(in);
+    if (last == NULL)
+        local_show_log(up->rebuilding);
+    else
+        (void)fprintf(stderr, "master %u says: %s", up->rebuilding->id, last);
+    (void)fprintf(stderr,
+                  "The logs are in %s/log. To go on, repeat this command; to give up lost nodes, "
+                  "add --without NODE,...\n",
+                  up->cluster.dir);
+    free(last);
+    free(line);
+}
+
+void up_offer_rebuild(const struct up *up)
+{
+    uint32_t lost = 0;
+    for (size_t i = 0; i < up->cluster.masters; i++)
+        lost += has_state(&up->cluster.processes[i]) ? 0 : 1;
+    if (up->cluster.is_founded && lost > up->cluster.masters / 2)
+        (void)fprintf(
+            stderr,
+            "%u of %u masters have lost their state. Put their directories back, or "
+            "rebuild them from the nodes:\n    catena down --dir %s && catena up --dir %s "
+            "--rebuild-masters\n",
+            lost, up->cluster.masters, up->cluster.dir, up->cluster.dir);
 }

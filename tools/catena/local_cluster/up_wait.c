@@ -22,6 +22,8 @@ static enum cli_exit ended_at_once(const struct up *up, const struct local_proce
                   local_process_name(process, name), WIFSIGNALED(status) ? "signal" : "exit status",
                   WIFSIGNALED(status) ? WTERMSIG(status) : WEXITSTATUS(status));
     local_show_log(process);
+    if (process->role == LOCAL_MASTER && process->options[0] == NULL)
+        up_offer_rebuild(up);
     return exit;
 }
 
@@ -82,6 +84,10 @@ static enum cli_exit watch_children(struct up *up)
     enum cli_exit exit =
         cli_error(up->cli, CLI_UNREACHABLE, "the cluster does not serve yet: waiting for %s%s%s",
                   up->waits_for, catena_error_text()[0] != '\0' ? ": " : "", catena_error_text());
+    if (up->rebuilding != NULL) {
+        up_explain_rebuild(up);
+        return exit;
+    }
     for (size_t i = 0; i < up->cluster.count; i++)
         if (up->cluster.processes[i].role != LOCAL_GATEWAY &&
             (!local_process_is_alive(&up->cluster.processes[i]) ||

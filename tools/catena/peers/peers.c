@@ -1,6 +1,7 @@
 /* Opening and closing: the options, the stored state and the join port. */
 #include "tools/catena/peers/peers.h"
 
+#include <limits.h>
 #include <netinet/in.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -101,6 +102,18 @@ static bool is_rebuild_ordered(const struct peers_options *options)
     return false;
 }
 
+static void warn_of_ignored_restore(const char *home)
+{
+    char path[PATH_MAX];
+    char quoted[PATH_MAX];
+    text_format(path, sizeof path, "%s/master", home);
+    log_warning("restore_ignored",
+                "directory=%s text=\"--restore is ignored, because this directory holds a master. "
+                "To restore, stop the server on every host, move this directory and master/ of the "
+                "other hosts aside, and start again. Otherwise remove --restore (CATENA_RESTORE)\"",
+                log_quote(slice_of_text(path), quoted, sizeof quoted));
+}
+
 struct peers *peers_open(const struct peers_options *options, struct text *why)
 {
     struct peers *peers = mem_calloc(1, sizeof *peers);
@@ -113,6 +126,8 @@ struct peers *peers_open(const struct peers_options *options, struct text *why)
     peers->is_master_corrupt = host_master_is_corrupt(options->home);
     peers->wants_restore = options->restore != NULL &&
                            (!peers->is_master_corrupt || host_restore_is_offered(options->home));
+    if (options->restore != NULL && peers->is_master_initialized && !peers->is_master_corrupt)
+        warn_of_ignored_restore(options->home);
     if (is_rebuild_ordered(options))
         peers->wants_restore = true;
     if (!parse_options(options, &peers->survey.list, &peers->advertised, why) ||
