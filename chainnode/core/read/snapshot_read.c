@@ -41,8 +41,9 @@ const char *cn_snapshot_error_text(enum err err)
     if (err == ERR_NO_BUCKET)
         return "the snapshot was deleted; `catena snapshot ls` lists those that exist";
     if (err == ERR_CORRUPT)
-        return "part of the snapshot is corrupt or lost; see `catena admin damaged` and `catena "
-               "admin set-aside`; `catena snapshot restore --partial` restores the rest";
+        return "part of the snapshot is corrupt or lost (what a chain restart lost is not in "
+               "`catena "
+               "admin damaged`); `catena snapshot restore --partial` restores the rest";
     return NULL;
 }
 

@@ -338,11 +338,26 @@ static void chunk_explain(const struct cl_core *core, const struct op *op, struc
         text_append(text, "; %u of %u replicas are in service", row->members_count, row->replicas);
 }
 
+static const char *headline(const struct op *op, enum err err)
+{
+    if (is_refused_for_now(op, err))
+        return "this cannot be done now";
+    /* A follower's NOT_LEADER leaves a doubt, because a deposed leader answers the same. */
+    if (err == ERR_OUTCOME_UNKNOWN && op_asks_leader(op) && op->last_err == ERR_NOT_READY &&
+        op->has_words)
+        return "the masters refuse this; only an earlier attempt can have taken effect";
+    return err_text(err);
+}
+
 static void explain_failure(const struct cl_core *core, const struct op *op, enum err err,
                             struct text *text)
 {
-    text_append(text, "%s",
-                is_refused_for_now(op, err) ? "this cannot be done now" : err_text(err));
+    /* A snapshot can be damaged without a wrong checksum: the node says how. */
+    if (err == ERR_CORRUPT && op->snapshot_id != 0 && op->has_words && is_reason_wanted(op, err)) {
+        text_append(text, "%s", op->last_reason);
+        return;
+    }
+    text_append(text, "%s", headline(op, err));
     if (err == ERR_TIMEOUT || err == ERR_OUTCOME_UNKNOWN || err == ERR_UNREACHABLE)
         text_append(text, " (after %llu ms, %u %s)",
                     (unsigned long long)((core->now_us - op->submitted_us) / 1000u), op->attempts,

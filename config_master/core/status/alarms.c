@@ -22,6 +22,7 @@
 enum {
     ALARM_BYTES_MAX = 900, /* of a status reply's text */
     JOINING_US = 2000000,  /* a master that is there has caught up by then, or nearly */
+    NUMBERS_SHOWN = 6,
 };
 
 static bool has_living_member(const struct cm_core *core, const struct plan_row *row)
@@ -38,7 +39,6 @@ static bool has_living_member(const struct cm_core *core, const struct plan_row 
 static void print_chain(const struct cm_core *core, uint32_t chain, struct text *text)
 {
     const struct cm_chain_book *book = &core->books[chain];
-    uint32_t rolled_back = 0;
     for (uint32_t i = 0; i < CM_SEEN; i++) {
         const struct cm_seen *seen = &book->seen[i];
         if ((seen->flags & WIRE_REPORT_HALTED) != 0 && cm_seen_is_member(core, chain, seen))
@@ -54,21 +54,68 @@ static void print_chain(const struct cm_core *core, uint32_t chain, struct text 
                         "node %u has lost files of values, and is reading chain %u to find what is "
                         "missing: wait for the result, and check its disk. ",
                         seen->member.node, chain);
-        if (seen->member.node == 0 || !cm_marks_is_rolled_back(core, chain, seen))
-            continue;
-        text_append(text,
-                    "The disk of node %u was rolled back to an older state of chain %u and is not "
-                    "trusted. ",
-                    seen->member.node, chain);
-        rolled_back++;
     }
     if (book->alarm[0] != 0 && !cm_chain_is_halted(core, chain))
         text_append(text, "The replicas of chain %u differ: %s. ", chain, book->alarm);
-    if (rolled_back > 0 && !has_living_member(core, &core->state->chains[chain].active))
-        text_append(text,
-                    "Chain %u waits for an in-sync replica that has every acknowledged write; if "
-                    "there is none, see catena admin chain-restart-from. ",
-                    chain);
+}
+
+/* Numbers of nodes or chains: the first few distinct ones. */
+struct numbers {
+    uint32_t items[NUMBERS_SHOWN];
+    uint32_t count;
+    bool has_more;
+};
+
+static void numbers_add(struct numbers *numbers, uint32_t number)
+{
+    for (uint32_t i = 0; i < numbers->count; i++)
+        if (numbers->items[i] == number)
+            return;
+    if (numbers->count == NUMBERS_SHOWN)
+        numbers->has_more = true;
+    else
+        numbers->items[numbers->count++] = number;
+}
+
+/* "node 3", "nodes 3, 5". */
+static void numbers_print(const struct numbers *numbers, const char *noun, struct text *text)
+{
+    text_append(text, "%s%s", noun, numbers->count == 1 ? "" : "s");
+    for (uint32_t i = 0; i < numbers->count; i++)
+        text_append(text, "%s %u", i == 0 ? "" : ",", numbers->items[i]);
+    text_append(text, "%s", numbers->has_more ? " and more" : "");
+}
+
+/* One alarm for all: a disk goes back with every chain that is on it. */
+static void print_rolled_back(const struct cm_core *core, struct text *text)
+{
+    struct numbers nodes = {0};
+    struct numbers chains = {0};
+    struct numbers waiting = {0};
+    for (uint32_t chain = 0; chain < core->book_count; chain++) {
+        for (uint32_t i = 0; i < CM_SEEN; i++) {
+            const struct cm_seen *seen = &core->books[chain].seen[i];
+            if (seen->member.node == 0 || !cm_marks_is_rolled_back(core, chain, seen))
+                continue;
+            numbers_add(&nodes, seen->member.node);
+            numbers_add(&chains, chain);
+            if (!has_living_member(core, &core->state->chains[chain].active))
+                numbers_add(&waiting, chain);
+        }
+    }
+    if (nodes.count == 0)
+        return;
+    numbers_print(&nodes, nodes.count == 1 ? "The disk of node" : "The disks of node", text);
+    text_append(text, " %s rolled back to an older state of ", nodes.count == 1 ? "was" : "were");
+    numbers_print(&chains, "chain", text);
+    text_append(text, " and %s not trusted. ", nodes.count == 1 ? "is" : "are");
+    if (waiting.count == 0)
+        return;
+    numbers_print(&waiting, "Chain", text);
+    text_append(text,
+                " wait%s for an in-sync replica that has every acknowledged write; if there is "
+                "none, see catena admin chain-restart-from. ",
+                waiting.count == 1 ? "s" : "");
 }
 
 /* It holds nothing and gets nothing, so the state of its disk affects no chain. */
@@ -143,6 +190,7 @@ static const struct source sources[] = {
     {.of_node = cm_start_print_refusal},
     {.of_cluster = cm_start_print_unheard},
     /* Chains. */
+    {.of_cluster = print_rolled_back},
     {.of_chain = print_chain},
     {.of_cluster = cm_layout_print},
     {.of_cluster = cm_layout_print_drain},

@@ -8,6 +8,7 @@
 #include "config_master/core/leader/context.h"
 #include "config_master/core/leader/effects.h"
 #include "config_master/core/leader/live.h"
+#include "config_master/core/leader/marks.h"
 #include "config_master/core/leader/moves.h"
 #include "config_master/core/leader/node_start.h"
 #include "config_master/core/leader/patience.h"
@@ -248,6 +249,26 @@ static void explain_incomplete(const struct cm_core *core, const struct plan_row
         chains, node);
 }
 
+/* R34. */
+static bool has_rolled_back(const struct cm_core *core, const struct plan_row *row)
+{
+    for (uint32_t i = 0; i < row->serving_count; i++) {
+        const struct cm_seen *seen = cm_seen_find(core, row->chain, row->serving[i].node);
+        if (seen != NULL && cm_marks_is_rolled_back(core, row->chain, seen))
+            return true;
+    }
+    return false;
+}
+
+static void explain_rolled_back(struct wire_trouble *trouble)
+{
+    trouble->why = slice_of_text("its nodes run on disks that were rolled back");
+    trouble->next = slice_of_text("they lack acknowledged writes, so it waits for you");
+    trouble->advice = slice_of_text(
+        "start a node on its current disk; if all are lost, choose a copy with catena admin "
+        "chain-restart-from all --dry-run, then run it with NODE --yes instead");
+}
+
 static void explain_dead(const struct cm_core *core, const struct plan_row *row,
                          struct wire_message *message, struct wire_trouble *trouble)
 {
@@ -273,6 +294,8 @@ static void explain_dead(const struct cm_core *core, const struct plan_row *row,
                                             found.other_disk, rescue);
     else if (is_all_incomplete(core, row))
         explain_incomplete(core, row, message, trouble);
+    else if (has_rolled_back(core, row))
+        explain_rolled_back(trouble);
     else
         trouble->advice = cm_message_format(
             message,

@@ -65,6 +65,7 @@ grep -q "^lost key .* logs/$lost " "$work/damaged.txt" || complain "no line name
 until_true 30 "the intact snapshot is listed" shows_intact
 refused 8 "corrupt or lost" "$catena" cat "logs@old/$lost"
 refused 8 "corrupt or lost" "$catena" ls -r logs@old
+grep -q checksum "$work/stderr" && complain "no checksum is involved: $(cat "$work/stderr")"
 refused 3 "no such" "$catena" cat logs@old/new
 refused 8 "nothing was restored.*--partial" "$catena" snapshot restore logs@old
 refused 8 "nothing was restored.*--partial" "$catena" snapshot restore films@old

@@ -43,6 +43,10 @@ START_TEST(host_is_ready_while_any_chain_serves)
     ck_assert_ptr_nonnull(health_replicated(&view, text));
     chains[1].member_count = 0;
     ck_assert_ptr_nonnull(health_serving(&view));
+    view.stop = CATENA_STOP_DONE;
+    ck_assert_ptr_nonnull(strstr(health_serving(&view), "no in-sync replica"));
+    nodes[0].state = "dead";
+    ck_assert_ptr_nonnull(strstr(health_serving(&view), "catena admin start"));
 }
 END_TEST
 

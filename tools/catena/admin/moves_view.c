@@ -56,10 +56,9 @@ void view_print_moves(const struct catena_cluster *cluster)
                  moves->done, moves->under_way, moves->left);
     if (moves->bytes_left > 0)
         (void)printf("; about %s", show_bytes(moves->bytes_left, bytes));
-    if (moves->done > 0)
+    if (moves->done > 0 && moves->elapsed_ms >= 1000 && view_moves_seconds_left(moves) > 0)
         (void)printf("; %.1f chains a minute, %s left",
-                     (double)moves->done * 60000.0 /
-                         (double)(moves->elapsed_ms > 0 ? moves->elapsed_ms : 1),
+                     (double)moves->done * 60000.0 / (double)moves->elapsed_ms,
                      show_duration(view_moves_seconds_left(moves), left));
     if (!moves->is_on)
         (void)printf("; rebalancing is off, only drains continue: catena admin set rebalance on");

@@ -30,6 +30,14 @@ static bool has_other_node(const struct catena_cluster *view, const struct peers
     return false;
 }
 
+static bool has_dead_chain(const struct catena_cluster *view)
+{
+    for (size_t i = 0; i < view->chain_count; i++)
+        if (!view_chain_lives(view, &view->chains[i]))
+            return true;
+    return false;
+}
+
 const char *health_serving(const struct catena_cluster *view)
 {
     struct view_health health = view_health(view);
@@ -39,6 +47,9 @@ const char *health_serving(const struct catena_cluster *view)
         return "the chains to be created";
     if (view_awaits_first_features(view))
         return "the feature level to be enabled";
+    /* With every node back, an order to start would not help such a chain. */
+    if (view->stop == CATENA_STOP_DONE && health.nodes_not_alive == 0 && has_dead_chain(view))
+        return "the chains that have no in-sync replica (catena status says what to do)";
     if (view->stop == CATENA_STOP_DONE)
         return "the end of the planned stop (catena admin start)";
     return health.chains_down == view->chain_count ? "the chains to serve (see catena status)"

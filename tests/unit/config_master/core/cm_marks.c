@@ -118,6 +118,26 @@ START_TEST(rolled_back_disk_does_not_start_and_a_good_one_does_later)
 }
 END_TEST
 
+START_TEST(disks_that_were_all_rolled_back_raise_one_alarm)
+{
+    start();
+    kill_all();
+    for (uint32_t node = 1; node <= 3; node++) {
+        roll_back(node, 300);
+        world_restart(&world, node);
+    }
+    world_run(&world, 3000000);
+    ck_assert(status_says("The disks of nodes "));
+    ck_assert(status_says("were rolled back to an older state of chain 0 and are not trusted"));
+    ck_assert(!status_says("The disk of node"));
+    const struct wire_trouble *trouble = &world.last_reply.u.admin_reply.troubles[0];
+    ck_assert(
+        slice_equal(trouble->why, slice_of_text("its nodes run on disks that were rolled back")));
+    ck_assert_ptr_nonnull(
+        memmem(trouble->advice.data, trouble->advice.length, "--yes instead", 13));
+}
+END_TEST
+
 /* Whatever is on it, it is not the disk that served (case 37). */
 START_TEST(another_disk_under_the_same_id_does_not_start)
 {
@@ -313,6 +333,7 @@ int main(void)
     tcase_set_timeout(tcase, 60);
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, marks_are_written_down_slowly_and_only_while_updates_flow);
+    tcase_add_test(tcase, disks_that_were_all_rolled_back_raise_one_alarm);
     tcase_add_test(tcase, rolled_back_disk_does_not_start_and_a_good_one_does_later);
     tcase_add_test(tcase, another_disk_under_the_same_id_does_not_start);
     tcase_add_test(tcase, same_position_with_another_history_does_not_start);
