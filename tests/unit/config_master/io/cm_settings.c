@@ -131,7 +131,7 @@ START_TEST(example_file_is_valid_and_shows_the_defaults)
         keys++;
     }
     fclose(file);
-    ck_assert_uint_eq(keys, 31);
+    ck_assert_uint_eq(keys, 32);
 }
 END_TEST
 
