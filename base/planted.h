@@ -361,6 +361,7 @@
     X(R153_OTHERS_ORDERED, "R153", "master", "rolled-back masters go on with the nodes that cannot tell") \
     X(R153_ROW_RELAYED, "R153", "chain", "a node takes configurations from a peer of another history") \
     X(R153_HIGHEST_RESTORED, "R153, R47", "master", "a restore prefers the higher version of rolled-back masters") \
+    X(R164_NO_RESTART_RECORDED, "R164", "master", "the writes of given-up nodes are overwritten")  \
     X(R154_FORMER_MAP_TRUSTED, "R154", "master", "rebuilt masters prefer the map of a rolled-back master with a higher index") \
     X(R155_S3_LEFT_OPEN, "R155", "master", "rebuilt masters serve buckets over S3 without their policies") \
     X(RAFT_OLD_TERM_COMMIT, "Raft 5.4.2", "raft", "an entry of an older term is committed by counting")

@@ -86,7 +86,7 @@ static bool find_position(const struct cm_without *without, const struct plan_ro
 void cm_without_restart(const struct cm_without *without, const struct plan_row *known,
                         struct cm_state *state)
 {
-    if (state->features < FEATURES_RESCUE)
+    if (state->features < FEATURES_RESCUE || PLANTED(R164_NO_RESTART_RECORDED))
         return;
     for (uint32_t i = 0; i < state->chain_count; i++) {
         struct origin position;
