@@ -1,6 +1,5 @@
 #include "tests/sim/check/check_history.h"
-
-#define UNSEEN_VALUE (LINEAR_ANY - 1) /* an older value that no operation of the period names */
+#include "base/contract.h"
 
 /* The time between two restarts, without its bounds. */
 struct period {
@@ -116,7 +115,14 @@ static uint32_t find_first_value(const struct period *period)
 /* An older value that nobody has read, and that at most a write without an answer names. */
 static bool is_good_after_unseen(const struct period *period, struct text *why)
 {
-    bool is_found = is_good(period, UNSEEN_VALUE, why);
+    uint32_t unseen = 1;
+    for (uint32_t i = 0; i < period->whole->count; i++) {
+        const struct linear_op *op = &period->whole->ops[i];
+        const uint32_t named[] = {op->value, op->match, op->current};
+        for (size_t n = 0; n < ARRAY_COUNT(named); n++)
+            unseen = named[n] != LINEAR_ANY && named[n] >= unseen ? named[n] + 1 : unseen;
+    }
+    bool is_found = is_good(period, unseen, why);
     for (uint32_t i = 0; !is_found && i < period->whole->count; i++) {
         struct linear_op op = period->whole->ops[i];
         is_found = adapt(period, &op) && op.condition == WIRE_CONDITION_MATCH &&
