@@ -61,7 +61,6 @@ void cn_old_copy_ordered(struct cn_core *core, const struct wire_beat_reply *rep
         reply->beat < chain->report_sent_beat)
         return;
     core->old_copy.chain = chain->id;
-    core->old_copy.epoch = chain->epoch;
     core->old_copy.is_given_up = true;
     core->old_copy.is_marked = false;
     core->old_copy.step = 0;

@@ -132,7 +132,6 @@ struct cn_target {
 struct cn_old_copy {
     uint32_t asked; /* the masters were asked for this one last */
     uint32_t chain;
-    uint64_t epoch;   /* that the order names */
     bool is_given_up; /* by the masters; false: none is */
     bool is_marked;   /* as half a copy, on disk */
     unsigned step;    /* cn_sync_family */
