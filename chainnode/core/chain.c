@@ -17,6 +17,7 @@
 #include "chainnode/core/replica/key_log.h"
 #include "chainnode/core/replica/lineage.h"
 #include "chainnode/core/replica/read_wait.h"
+#include "chainnode/core/replica/rotten.h"
 #include "chainnode/core/resync/old_copy.h"
 #include "chainnode/core/resync/sync_target.h"
 #include "chainnode/core/split/twin.h"
@@ -232,8 +233,10 @@ static void become_member(struct cn_core *core, struct cn_chain *chain, enum cn_
         cn_waiters_refuse(core, chain);
     bool gives_up = restarts && cn_lacks_records(chain);
     /* Half a replica knows of no gap, but its records need not agree with each other (R159). */
-    if ((gives_up && !PLANTED(R64_LOSS_NOT_GIVEN_UP)) ||
-        (restarts && is_partial && !is_recovered && !PLANTED(R159_HALF_NOT_MENDED)))
+    bool mends = restarts && is_partial && !is_recovered && !PLANTED(R159_HALF_NOT_MENDED);
+    if (mends) /* or it would call a key absent that it is about to get back from a version */
+        cn_rotten(core, chain, true, "this replica is incomplete: its records are being verified");
+    if (mends || (gives_up && !PLANTED(R64_LOSS_NOT_GIVEN_UP)))
         cn_lost_records_accept(core, chain);
     if (chain->txns.state != CN_TXNS_COMPLETE)
         cn_txns_load(core, chain);

@@ -136,6 +136,21 @@ START_TEST(no_snapshot_is_cut_before_the_records_agree)
 }
 END_TEST
 
+START_TEST(a_key_is_not_called_absent_before_its_object_is_mended)
+{
+    keep_versions(WIRE_VERSIONING_ON);
+    reconfigure("1");
+    put("new", "2");
+    world->nodes[2].is_verifier_held = true;
+    restart_from_half_a_resync(WORLD_BUCKET | CN_SHADOW_BIT);
+    assert_refused(world, send_get("new", (struct wire_get){0}), ERR_CORRUPT);
+    world->nodes[2].is_verifier_held = false;
+    world_advance(world, REPAIR_US);
+    assert_shows("new", "2");
+    assert_shows("other", NULL);
+}
+END_TEST
+
 static void lose_a_record_of_the_only_replica(void)
 {
     put_many(4, "1");
@@ -319,6 +334,7 @@ int main(void)
         a_newer_null_version_replaces_the_older_one,
         many_lone_records_cost_no_more_verifications_than_a_few,
         no_snapshot_is_cut_before_the_records_agree,
+        a_key_is_not_called_absent_before_its_object_is_mended,
         a_node_that_misses_the_epoch_of_its_restart_gives_up_its_lost_records,
         a_restart_that_a_restore_has_recorded_gives_up_nothing,
         a_snapshot_whose_position_the_new_history_uses_again_stays_damaged,
