@@ -36,7 +36,13 @@ void hosts_place(struct sim_process *node)
 void hosts_report(struct sim_process *node, struct wire_heartbeat *beat)
 {
     static const char *const names[] = {"a", "b", "c", "d", "e", "f"};
-    const struct world *world = node->world;
+    struct world *world = node->world;
+    /* After a stale replica is deleted, the leader waits a minute for its space (R72). */
+    if (node->id == world->crowded_node) {
+        if (beat->old_copies < world->crowded_old_copies)
+            world->crowded_since_us = world->now_us;
+        world->crowded_old_copies = beat->old_copies;
+    }
     uint64_t replicas = beat->old_copies;
     for (uint32_t chain = 0; chain < SIM_CHAINS_MAX; chain++) {
         struct cn_chain_view view;
@@ -118,8 +124,8 @@ static bool reaches(struct world *world, uint32_t held_max)
     struct text missing;
     text_init(&missing);
     bool is_reached = false;
-    for (uint64_t end_us = world->now_us + PATIENCE_US;
-         !is_reached && !world->failed && world->now_us < end_us;) {
+    world->crowded_since_us = world->now_us;
+    while (!is_reached && !world->failed && world->now_us < world->crowded_since_us + PATIENCE_US) {
         world_run_until(world, world->now_us + STEP_US);
         is_reached = verify_is_quiet(world, &missing) &&
                      (world->crowded_node == 0

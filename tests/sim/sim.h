@@ -120,7 +120,9 @@ struct sim_kill_plan {
 };
 
 struct world {
-    uint32_t crowded_node; /* hosts_verify() has filled its disk; 0: none */
+    uint32_t crowded_node;       /* hosts_verify() has filled its disk; 0: none */
+    uint32_t crowded_old_copies; /* that it last reported */
+    uint64_t crowded_since_us;   /* or since it last deleted one */
     struct sim_options options;
     uint64_t now_us;
     uint64_t sequence;

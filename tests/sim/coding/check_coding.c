@@ -11,6 +11,7 @@
 #include "config_master/core/state/group_table.h"
 #include "tests/sim/check/restarts.h"
 #include "tests/sim/coding/stripes.h"
+#include "tests/sim/deletion/orders.h"
 #include "tests/sim/workload/topic.h"
 
 struct survey {
@@ -152,6 +153,13 @@ static void check_chain(struct survey *survey, const struct plan_row *row)
 
 /* ---- holders ---- */
 
+/* Half a replica may have kept a CODED record without its stubs, or the reverse. */
+static bool may_be_left(const struct wire_stripe *stripe)
+{
+    return restart_after_stripe(stripe) != NULL &&
+           chain_may_lack_chunks(orders_chain_of_stripe(stripe));
+}
+
 static bool may_be_kept(const struct survey *survey, const struct cn_fragment_name *name,
                         uint32_t node)
 {
@@ -161,10 +169,8 @@ static bool may_be_kept(const struct survey *survey, const struct cn_fragment_na
     /* A group with a lost stripe releases no former holder. */
     if (group->slots[name->slot].node != node)
         return map_get(&survey->damaged, group->id) != NULL;
-    /* Half a replica may have kept a CODED record without its stubs. */
-    const struct restart *restart = restart_after_stripe(&name->stripe);
-    return map_get(&survey->stubs, name->stripe.digest) != NULL ||
-           (restart != NULL && restart->lacks_chunks);
+
+    return map_get(&survey->stubs, name->stripe.digest) != NULL || may_be_left(&name->stripe);
 }
 
 static void check_holder(struct survey *survey, const struct sim_process *node)
@@ -172,14 +178,17 @@ static void check_holder(struct survey *survey, const struct sim_process *node)
     struct kv store = kv_memory_interface_lazy(sim_node_store(survey->world, node->id));
     struct cn_fragment_name name = {0};
     uint64_t stored = 0;
-    for (; cn_fragment_next(&store, &name, &name) == ERR_OK; stored++)
+    uint64_t left = 0;
+    for (; cn_fragment_next(&store, &name, &name) == ERR_OK; stored++) {
+        left += may_be_left(&name.stripe);
         if (!may_be_kept(survey, &name, node->id))
             note_flaw(survey, "%s leaks slot %u of %s", node->name, name.slot,
                       stripe_text(&name.stripe));
+    }
     struct cn_fragment_counts counts;
     cn_core_fragments(sim_node_core(node), &counts);
     if (counts.stored != stored || (counts.lacking > 0 && survey->damaged.count == 0) ||
-        counts.audits > 0 || counts.unconfirmed > 0)
+        counts.audits > 0 || counts.unconfirmed > left)
         note_flaw(survey,
                   "%s has %" PRIu64 " fragments, and counts %" PRIu64 ", %" PRIu64
                   " lacking, %" PRIu64 " unconfirmed and %" PRIu64 " audits",
