@@ -233,11 +233,12 @@ static void become_member(struct cn_core *core, struct cn_chain *chain, enum cn_
         cn_waiters_refuse(core, chain);
     bool gives_up = restarts && cn_lacks_records(chain);
     /* Half a replica knows of no gap, but its records need not agree with each other (R159). */
-    bool mends = restarts && is_partial && !is_recovered && !PLANTED(R159_HALF_NOT_MENDED);
-    if (mends) /* or it would call a key absent that it is about to get back from a version */
-        cn_rotten(core, chain, true, "this replica is incomplete: its records are being verified");
-    if (mends || (gives_up && !PLANTED(R64_LOSS_NOT_GIVEN_UP)))
+    if ((gives_up && !PLANTED(R64_LOSS_NOT_GIVEN_UP)) ||
+        (restarts && is_partial && !is_recovered && !PLANTED(R159_HALF_NOT_MENDED)))
         cn_lost_records_accept(core, chain);
+    /* Also after a crash: it must not call a key absent that it will get back from a version. */
+    if (!was_serving && !is_recovered && chain->content.is_loss_accepted)
+        cn_rotten(core, chain, true, "this replica is incomplete: its records are being verified");
     if (chain->txns.state != CN_TXNS_COMPLETE)
         cn_txns_load(core, chain);
     enum err err = ERR_OK;

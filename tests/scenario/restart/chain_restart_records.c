@@ -144,6 +144,11 @@ START_TEST(a_key_is_not_called_absent_before_its_object_is_mended)
     world->nodes[2].is_verifier_held = true;
     restart_from_half_a_resync(WORLD_BUCKET | CN_SHADOW_BIT);
     assert_refused(world, send_get("new", (struct wire_get){0}), ERR_CORRUPT);
+    world_crash(world, 2, SIZE_MAX);
+    world_restart(world, 2);
+    world->nodes[2].is_verifier_held = true;
+    reconfigure("2");
+    assert_refused(world, send_get("new", (struct wire_get){0}), ERR_CORRUPT);
     world->nodes[2].is_verifier_held = false;
     world_advance(world, REPAIR_US);
     assert_shows("new", "2");

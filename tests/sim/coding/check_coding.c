@@ -38,12 +38,17 @@ static void note_flaw(struct survey *survey, const char *format, ...)
 
 /* ---- chains ---- */
 
-static void check_stripe(struct survey *survey, uint32_t chain, const struct wire_stub *stub)
+static bool is_outdated(const struct wire_stub *stub)
+{
+    const struct stripe *stripe = stripe_find(&stub->stripe);
+    return stripe != NULL && stripe->deleted != 0 && restart_after_stripe(&stub->stripe) != NULL;
+}
+
+static void check_stripe(struct survey *survey, const struct wire_stub *stub)
 {
     struct stripe *stripe = stripe_find(&stub->stripe);
     const struct cm_group *group = cm_state_group(survey->state, stub->stripe.group);
-    if (stripe != NULL && stripe->deleted != 0 && restart_after_stripe(&stub->stripe) != NULL) {
-        restarts_note_lacking_chunks(chain);
+    if (is_outdated(stub)) {
         (void)map_put(&survey->damaged, stub->stripe.group, stripe);
         return;
     }
@@ -66,7 +71,7 @@ static void visit_chunk(struct survey *survey, const struct kv_scan *record)
 {
     struct wire_stub stub;
     if (wire_stub_parse(record->value, &stub))
-        check_stripe(survey, bytes_get_u32(record->key.data), &stub);
+        check_stripe(survey, &stub);
 }
 
 static const struct cm_bucket *bucket_with_id(const struct cm_state *state, uint64_t id)
@@ -265,20 +270,25 @@ static void check_all_else(struct survey *survey)
         check_figures(survey);
 }
 
+static void note_outdated_stub(struct survey *survey, const struct kv_scan *record)
+{
+    (void)survey;
+    struct wire_stub stub;
+    if (wire_stub_parse(record->value, &stub) && is_outdated(&stub))
+        restarts_note_lacking_chunks(bytes_get_u32(record->key.data));
+}
+
 void coding_note_outdated_stubs(struct world *world)
 {
-    if (restarts_count() == 0 || stripes_coded() == 0)
-        return;
-    struct text ignored;
-    text_init(&ignored);
-    struct survey survey = check_stripes(world, &ignored);
-    map_release(&survey.stubs);
-    map_release(&survey.damaged);
-    text_release(&ignored);
+    struct survey survey = {.world = world};
+    for (uint32_t chain = 0; stripes_coded() > 0 && orders_chain(chain) != NULL; chain++)
+        if (restarts_epoch(chain) != 0)
+            walk(&survey, orders_chain(chain), 0, CN_FAMILY_CHUNKS, note_outdated_stub);
 }
 
 bool coding_is_at_rest(struct world *world, struct text *ret_flaw)
 {
+    coding_note_outdated_stubs(world);
     struct survey survey = check_stripes(world, ret_flaw);
     check_all_else(&survey);
     map_release(&survey.stubs);

@@ -51,7 +51,7 @@ bool stripes_need_scrub(void);
 /* ---- check_coding.c ---- */
 
 /* Notes the chains in which a restart has brought back a stub whose fragments the lost history had
- * deleted, because it had released or decoded the chunk (D124). The chains are quiet. */
+ * deleted, because it had released or decoded the chunk (D124). */
 void coding_note_outdated_stubs(struct world *world);
 /* Whether all stripes are whole, all policies are carried out, no fragment is left over, and the
  * leader's figures are true. The chains are quiet. Otherwise the text has the first flaw. */

@@ -40,8 +40,9 @@ struct multi_value {
     uint32_t key;
     uint64_t made_us;
     struct origin version;
-    uint64_t content;       /* see multi_content(); 0: not known */
-    bool takes_any_content; /* it replaced only the metadata, of whichever object was there */
+    struct origin first_version; /* as seen before any restart of its chain */
+    uint64_t content;            /* see multi_content(); 0: not known */
+    bool takes_any_content;      /* it replaced only the metadata, of whichever object was there */
 };
 
 struct multi_books {

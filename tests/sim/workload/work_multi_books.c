@@ -130,6 +130,8 @@ void multi_note_version(struct multi_books *books, uint32_t number, struct origi
                    value->key, (unsigned long long)value->version.epoch,
                    (unsigned long long)value->version.lsn, (unsigned long long)version.epoch,
                    (unsigned long long)version.lsn);
+    if (!restarted_since(multi_place(books, value->key), value->made_us))
+        value->first_version = version;
     value->version = version;
     books->last_value[value->key] = number;
 }
@@ -262,7 +264,7 @@ void multi_judge_uploads(struct multi_books *books, uint64_t called,
 
 static struct origin version_of(const void *context, uint32_t value)
 {
-    return ((const struct multi_books *)context)->values[value].version;
+    return ((const struct multi_books *)context)->values[value].first_version;
 }
 
 void multi_judge_histories(struct multi_books *books)

@@ -8,6 +8,7 @@
 #include "base/hash.h"
 #include "tests/sim/check/check_snapshots.h"
 #include "tests/sim/check/check_transactions.h"
+#include "tests/sim/coding/coding.h"
 #include "tests/sim/event/events.h"
 #include "tests/sim/workload/fetch.h"
 #include "tests/sim/workload/workload.h"
@@ -100,6 +101,7 @@ static void note_failure(const struct user *user, struct slice key, enum err err
 {
     struct place place = place_of(user->snapshot->pinned, key);
     uint64_t since_us = user->snapshot->called_us;
+    coding_note_outdated_stubs(topic_world());
     if (key.length == 0 ? any_restarted_since(since_us)
                         : restarted_since(place, since_us) || is_chunk_given_up(place, err))
         return;

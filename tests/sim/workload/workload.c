@@ -35,7 +35,8 @@ struct value {
     uint64_t made_us;
     struct buf *bytes;
     uint64_t checksum;
-    struct origin version; /* none: not known */
+    struct origin version;       /* none: not known */
+    struct origin first_version; /* as seen before any restart of its chain */
 };
 
 /* One operation under way. */
@@ -171,6 +172,8 @@ static void note_version(struct workload *workload, struct value *value, struct 
                    "value %u was seen as version %llu.%llu and %llu.%llu", value->number,
                    (unsigned long long)value->version.epoch, (unsigned long long)value->version.lsn,
                    (unsigned long long)version.epoch, (unsigned long long)version.lsn);
+    if (!restarted_since(place_of_key(workload, value->key), value->made_us))
+        value->first_version = version;
     value->version = version;
     struct key *key = &workload->keys[value->key];
     key->last_version = version;
@@ -784,7 +787,7 @@ bool workload_is_ready(const struct workload *workload)
 static struct origin version_of(const void *context, uint32_t value)
 {
     const struct workload *workload = context;
-    return workload->values[value]->version;
+    return workload->values[value]->first_version;
 }
 
 void workload_check(struct workload *workload)
