@@ -31,6 +31,10 @@ enum cli_exit up_wait_until_it_serves(struct up *up, struct catena_cluster **ret
 /* Until a master leads. Prints the error. */
 enum cli_exit up_wait_for_leader(struct up *up);
 
+/* What a master's directory shows of it. */
+bool up_master_has_file(const struct local_process *master, const char *name);
+bool up_master_has_state(const struct local_process *master);
+
 /* ---- up_rebuild.c ---- */
 
 /* Starts the nodes of a stopped cluster, rebuilds one master from them, and replaces the others.
@@ -39,8 +43,6 @@ enum cli_exit up_wait_for_leader(struct up *up);
 enum cli_exit up_rebuild_masters(struct up *up, bool is_ordered, const char *without);
 /* Prints what up->rebuilding waits for, and how to go on. */
 void up_explain_rebuild(const struct up *up);
-/* For a master that has ended: prints how to rebuild, if most masters have lost their state. */
-void up_offer_rebuild(const struct up *up);
 
 /* ---- up_print.c ---- */
 

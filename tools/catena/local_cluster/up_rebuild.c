@@ -65,17 +65,6 @@ static enum cli_exit forget(const struct up *up)
     return cli_error(up->cli, CLI_FAILED, "cannot remove %s: %s", path, strerror(errno));
 }
 
-static bool has_file(const struct local_process *master, const char *name)
-{
-    char path[PATH_MAX];
-    return access(text_format(path, sizeof path, "%s/%s", master->dir, name), F_OK) == 0;
-}
-
-static bool has_state(const struct local_process *master)
-{
-    return has_file(master, "founded") && !has_file(master, "corrupt");
-}
-
 static enum cli_exit check(const struct up *up)
 {
     const struct local_cluster *cluster = &up->cluster;
@@ -87,7 +76,7 @@ static enum cli_exit check(const struct up *up)
             return cli_error(up->cli, CLI_FAILED,
                              "--rebuild-masters: master %u still runs; first catena down --dir %s",
                              cluster->processes[i].id, cluster->dir);
-        if (has_file(&cluster->processes[i], "rebuilt"))
+        if (up_master_has_file(&cluster->processes[i], "rebuilt"))
             return cli_error(up->cli, CLI_FAILED,
                              "--rebuild-masters: the last start has rebuilt the masters in %s; "
                              "leave out the option",
@@ -148,7 +137,7 @@ static enum cli_exit add(const struct up *up, const struct local_process *master
 static struct local_process *choose(struct local_cluster *cluster)
 {
     for (size_t i = 0; i < cluster->masters; i++)
-        if (has_state(&cluster->processes[i]))
+        if (up_master_has_state(&cluster->processes[i]))
             return &cluster->processes[i];
     return &cluster->processes[0];
 }
@@ -162,7 +151,7 @@ static enum cli_exit abandon(struct up *up, bool is_ordered, struct rebuild *reb
                          "up with catena down --dir %s",
                          rebuild->first->id, up->cluster.dir);
     enum cli_exit exit = stop(up, rebuild->first);
-    if (exit != CLI_OK || has_file(rebuild->first, "rebuilt")) /* at the last moment */
+    if (exit != CLI_OK || up_master_has_file(rebuild->first, "rebuilt")) /* at the last moment */
         return exit;
     *rebuild = (struct rebuild){0};
     return forget(up);
@@ -172,7 +161,7 @@ static enum cli_exit begin(struct up *up, struct rebuild *rebuild)
 {
     enum cli_exit exit = check(up);
     rebuild->first = choose(&up->cluster);
-    rebuild->has_keys = has_state(rebuild->first);
+    rebuild->has_keys = up_master_has_state(rebuild->first);
     if (exit == CLI_OK && !rebuild->has_keys)
         exit = set_aside(up, rebuild->first);
     return exit == CLI_OK ? record(up, rebuild) : exit;
@@ -231,7 +220,7 @@ enum cli_exit up_rebuild_masters(struct up *up, bool is_ordered, const char *wit
 {
     enum cli_exit exit = CLI_OK;
     struct rebuild rebuild = recall(up);
-    if (rebuild.first != NULL && !has_file(rebuild.first, "rebuilt"))
+    if (rebuild.first != NULL && !up_master_has_file(rebuild.first, "rebuilt"))
         exit = abandon(up, is_ordered, &rebuild);
     if (exit == CLI_OK && rebuild.first == NULL && is_ordered)
         exit = begin(up, &rebuild);
@@ -272,18 +261,4 @@ void up_explain_rebuild(const struct up *up)
                   up->cluster.dir);
     free(last);
     free(line);
-}
-
-void up_offer_rebuild(const struct up *up)
-{
-    uint32_t lost = 0;
-    for (size_t i = 0; i < up->cluster.masters; i++)
-        lost += has_state(&up->cluster.processes[i]) ? 0 : 1;
-    if (up->cluster.is_founded && lost > up->cluster.masters / 2)
-        (void)fprintf(
-            stderr,
-            "%u of %u masters have lost their state. Put their directories back, or "
-            "rebuild them from the nodes:\n    catena down --dir %s && catena up --dir %s "
-            "--rebuild-masters\n",
-            lost, up->cluster.masters, up->cluster.dir, up->cluster.dir);
 }

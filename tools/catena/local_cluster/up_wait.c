@@ -1,10 +1,12 @@
 /* up: waiting until the cluster serves. */
+#include <limits.h>
 #include <poll.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "base/text.h"
 #include "tools/catena/common/progress.h"
 #include "tools/catena/local_cluster/local_start.h"
 #include "tools/catena/local_cluster/up.h"
@@ -12,6 +14,31 @@
 /* A cluster that serves is given this long to bring its chains to full length too: who kills the
  * next process right after `up` should not meet a chain that has one member left. */
 enum { POLL_MS = 50, FULL_LENGTH_MS = 10000 };
+
+bool up_master_has_file(const struct local_process *master, const char *name)
+{
+    char path[PATH_MAX];
+    return access(text_format(path, sizeof path, "%s/%s", master->dir, name), F_OK) == 0;
+}
+
+bool up_master_has_state(const struct local_process *master)
+{
+    return up_master_has_file(master, "founded") && !up_master_has_file(master, "corrupt");
+}
+
+static void offer_rebuild(const struct up *up)
+{
+    uint32_t lost = 0;
+    for (size_t i = 0; i < up->cluster.masters; i++)
+        lost += up_master_has_state(&up->cluster.processes[i]) ? 0 : 1;
+    if (up->cluster.is_founded && lost > up->cluster.masters / 2)
+        (void)fprintf(
+            stderr,
+            "%u of %u masters have lost their state. Put their directories back, or "
+            "rebuild them from the nodes:\n    catena down --dir %s && catena up --dir %s "
+            "--rebuild-masters\n",
+            lost, up->cluster.masters, up->cluster.dir, up->cluster.dir);
+}
 
 static enum cli_exit ended_at_once(const struct up *up, const struct local_process *process)
 {
@@ -23,7 +50,7 @@ static enum cli_exit ended_at_once(const struct up *up, const struct local_proce
                   WIFSIGNALED(status) ? WTERMSIG(status) : WEXITSTATUS(status));
     local_show_log(process);
     if (process->role == LOCAL_MASTER && process->options[0] == NULL)
-        up_offer_rebuild(up);
+        offer_rebuild(up);
     return exit;
 }
 
