@@ -3,6 +3,7 @@
 #define CATENA_CHAINNODE_CORE_REPLICA_STRUCTS_H
 
 #include "base/list.h"
+#include "base/map.h"
 #include "chainnode/core/cn_core.h"
 
 enum {

@@ -281,8 +281,8 @@ static bool is_unused_child(const struct trial *trial, uint32_t chain)
     struct cn_state_row state;
     if (orders_chain(chain) == NULL)
         return true;
-    for (uint32_t parent = 0; parent < chain && !orders_had_role(trial->node, chain); parent++)
-        if (orders_is_ancestor(parent, chain) && read_state(&trial->after, parent, &state))
+    for (uint32_t older = 0; older < chain && !orders_had_role(trial->node, chain); older++)
+        if (orders_is_ancestor(older, chain) && read_state(&trial->after, older, &state))
             return true;
     return false;
 }

@@ -229,12 +229,12 @@ const struct plan_row *orders_chain(uint32_t chain)
     return chain < all.chain_count ? &all.rows[chain] : NULL;
 }
 
-bool orders_is_ancestor(uint32_t chain, uint32_t heir)
+bool orders_is_ancestor(uint32_t older, uint32_t heir)
 {
     for (uint32_t splits = 0; all.founded != 0 && all.founded << splits <= 2 * heir; splits++)
-        if (pl_split_ancestor(all.founded, heir, splits) == chain)
+        if (pl_split_ancestor(all.founded, heir, splits) == older)
             return true;
-    return chain == heir;
+    return older == heir;
 }
 
 uint32_t orders_chain_of_stripe(const struct wire_stripe *stripe)

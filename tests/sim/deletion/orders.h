@@ -24,8 +24,8 @@ void orders_note_discard(const struct sim_process *node, uint32_t number);
 /* The newest committed configuration, also while the masters have no leader. NULL: there is no such
  * chain. */
 const struct plan_row *orders_chain(uint32_t chain);
-/* Whether `chain` has, or had before a split, the keys of `heir`. */
-bool orders_is_ancestor(uint32_t chain, uint32_t heir);
+/* Whether `older` has, or had before a split, the keys of `heir`. */
+bool orders_is_ancestor(uint32_t older, uint32_t heir);
 
 uint32_t orders_chain_of_stripe(const struct wire_stripe *stripe);
 /* Whether a record of this bucket and key belongs to the chain now. */
