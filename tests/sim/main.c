@@ -155,7 +155,7 @@ static uint64_t reading_us(void)
 static void await_giving_up(struct world *world)
 {
     uint64_t end = world->now_us + QUIET_US;
-    while (!world->failed && restarts_count() > 0 && !give_up_lost_data(world)) {
+    while (!world->failed && !give_up_lost_data(world)) {
         if (world->now_us > end)
             world_fail(world, "what a restart has lost cannot be given up");
         world_run_until(world, world->now_us + CODING_POLL_US);

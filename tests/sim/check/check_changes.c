@@ -6,6 +6,8 @@
 #include "base/contract.h"
 #include "client/core/cl_feed.h"
 #include "config_master/core/state/cm_state.h"
+#include "tests/sim/deletion/orders.h"
+#include "tests/sim/event/events.h"
 #include "tests/sim/workload/topic.h"
 #include "tests/sim/workload/workload.h"
 
@@ -196,6 +198,16 @@ static void listed(void *self, const struct cl_effect *effect)
     look(self);
 }
 
+/* R158: after a restore, any restart in a chain's configuration ends older watches, also one that
+ * the restore has recorded itself (R164). */
+static bool may_be_ended_by_restart(const struct watch *watch)
+{
+    for (uint32_t chain = 0; events_include_restore() && orders_chain(chain) != NULL; chain++)
+        if (orders_chain(chain)->restarts_count > 0)
+            return true;
+    return any_restarted_since(watch->opened_us);
+}
+
 /* False: the history is gone. */
 static bool take_news(struct watcher *watcher)
 {
@@ -209,7 +221,7 @@ static bool take_news(struct watcher *watcher)
         if (news.err != ERR_HISTORY_GONE)
             continue;
         if (!world->options.short_history && !world->was_ahead[SIM_NODE] &&
-            !any_restarted_since(watcher->watch->opened_us))
+            !may_be_ended_by_restart(watcher->watch))
             world_fail(world, "a history is gone that was neither old nor long");
         return false;
     }

@@ -12,7 +12,6 @@
 #include "config_master/core/state/group_table.h"
 #include "config_master/server/server.h"
 #include "placement/placement.h"
-#include "tests/sim/check/restarts.h"
 
 /* A deletion that began below the feature level may go on for this long, behind pauses and cuts. */
 enum { OLD_RULE_US = 10000000 };
@@ -275,8 +274,6 @@ const struct order *order_for_group(uint64_t group)
 
 const struct order *order_for_history(const struct wire_stripe *stripe)
 {
-    if (restart_after_stripe(stripe) == NULL)
-        return NULL;
     uint32_t heir = orders_chain_of_stripe(stripe);
     for (uint32_t chain = 0; chain <= heir; chain++) {
         const struct entry *entry = map_get(&all.entries, key_of(OF_HISTORY, chain, 0, 0, 0));

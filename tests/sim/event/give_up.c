@@ -3,7 +3,6 @@
 #include "chainnode/core/format/set_aside_stored.h"
 #include "config_master/core/state/cm_state.h"
 #include "config_master/core/state/deletions.h"
-#include "tests/sim/check/restarts.h"
 #include "tests/sim/deletion/orders.h"
 #include "tests/sim/event/events.h"
 #include "wire/admin.h"
@@ -54,8 +53,8 @@ static bool give_up_history(struct world *world, const struct cm_state *state, u
 bool give_up_lost_data(struct world *world)
 {
     const struct cm_state *state = verify_leader_state(world);
-    if (restarts_count() == 0 || state == NULL)
-        return state != NULL;
+    if (state == NULL)
+        return false;
     bool is_done = true;
     for (uint32_t id = 1; id <= world->options.nodes; id++)
         if (sim_node_core(process_find(world, SIM_NODE, id)) != NULL)

@@ -105,8 +105,9 @@ static void note_failure(const struct user *user, struct slice key, enum err err
     if (key.length == 0 ? any_restarted_since(since_us)
                         : restarted_since(place, since_us) || is_chunk_given_up(place, err))
         return;
-    bool is_gone =
-        err == ERR_NO_BUCKET || (err == ERR_NOT_FOUND && !events_include(COVERAGE_CORRUPTION));
+    /* Rolled-back masters answer until they hear a node (R153). */
+    bool is_gone = (err == ERR_NO_BUCKET && !rollback_has_all_masters()) ||
+                   (err == ERR_NOT_FOUND && !events_include(COVERAGE_CORRUPTION));
     if (!user->snapshot->may_be_deleted && (is_gone || user->is_last)) {
         world_fail(topic_world(), "%s was not deleted, but cannot be read: %s",
                    user->snapshot->pinned, err_name(err));
