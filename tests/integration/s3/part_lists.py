@@ -4,7 +4,7 @@ import re
 import sys
 from pathlib import Path
 
-from s3_harness import SECRET, check, expect, fetch, finish, run
+from s3_harness import SECRET, await_progress, check, expect, fetch, finish, run
 from s3_signer import Client
 
 PARTS = 200  # their list has 9,000 bytes or more
@@ -56,7 +56,7 @@ def check_reads(bucket, key, version=None):
 def logged_bytes():
     pages = "".join(fetch(f"http://{address}/metrics")[1].decode() for address in admin_ports)
     found = re.findall(r"^catena_node_journal_written_bytes_total (\d+)", pages, re.MULTILINE)
-    return sum(map(int, found)) // len(admin_ports)
+    return [int(count) for count in found]
 
 
 def check_appends(count=20):
@@ -69,7 +69,12 @@ def check_appends(count=20):
         offset = {"x-amz-write-offset-bytes": str(len(log))}
         expect("append", s3.request("PUT", "data", "log", None, offset, record), 200)
         log += record
-    each = (logged_bytes() - before) // count
+
+    def growth():
+        return [now - then for now, then in zip(logged_bytes(), before, strict=True)]
+
+    await_progress(lambda: min(growth()), 1)  # a node shows the same page of metrics for 200 ms
+    each = sum(growth()) // len(admin_ports) // count
     check("an append logs little", 0 < each < BYTES_MAX, each)
     answer = cheap("the end of a log", 206, "GET", "data", "log", None, {"range": "bytes=-400"})
     check("the end of a log is right", answer.body == log[-400:])
