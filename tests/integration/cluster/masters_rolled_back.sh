@@ -92,9 +92,9 @@ has_all
 say "a node from an older copy"
 stop node-3
 cp -a "$work/node-3" "$work/copy"
-# Each start adds a random step of at most 1,024, and only a lower incarnation is refused.
+# Each start adds a random step of at most 1,000, and only a lower incarnation is refused.
 incarnation_in() { sed -n 's/^incarnation=//p' "$work/$1/identity"; }
-while (($(incarnation_in node-3) <= $(incarnation_in copy) + 1024)); do
+while (($(incarnation_in node-3) <= $(incarnation_in copy) + 1000)); do
     start_node 3 --host host-3
     stop node-3
 done
