@@ -41,8 +41,6 @@ bool up_master_has_state(const struct local_process *master);
  * Unless `is_ordered`, it only finishes a rebuild that was interrupted after its master was
  * rebuilt. `without`: lost nodes, or NULL. Prints the error. */
 enum cli_exit up_rebuild_masters(struct up *up, bool is_ordered, const char *without);
-/* Prints what up->rebuilding waits for, and how to go on. */
-void up_explain_rebuild(const struct up *up);
 
 /* ---- up_print.c ---- */
 

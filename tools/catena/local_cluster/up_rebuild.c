@@ -235,30 +235,3 @@ enum cli_exit up_rebuild_masters(struct up *up, bool is_ordered, const char *wit
         exit = add(up, &up->cluster.processes[i]);
     return exit == CLI_OK ? finish(up) : exit;
 }
-
-void up_explain_rebuild(const struct up *up)
-{
-    char *line = NULL;
-    char *last = NULL;
-    size_t size = 0;
-    FILE *in = fopen(up->rebuilding->log, "re");
-    while (in != NULL && getline(&line, &size, in) > 0) {
-        const char *text = strstr(line, "event=restoring ") == NULL ? NULL : strstr(line, "text=");
-        if (text == NULL)
-            continue;
-        free(last);
-        last = cli_format("%s", text + strlen("text="));
-    }
-    if (in != NULL)
-        (void)fclose(in);
-    if (last == NULL)
-        local_show_log(up->rebuilding);
-    else
-        (void)fprintf(stderr, "master %u says: %s", up->rebuilding->id, last);
-    (void)fprintf(stderr,
-                  "The logs are in %s/log. To go on, repeat this command; to give up lost nodes, "
-                  "add --without NODE,...\n",
-                  up->cluster.dir);
-    free(last);
-    free(line);
-}

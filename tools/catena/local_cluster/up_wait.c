@@ -2,6 +2,7 @@
 #include <limits.h>
 #include <poll.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -38,6 +39,34 @@ static void offer_rebuild(const struct up *up)
             "rebuild them from the nodes:\n    catena down --dir %s && catena up --dir %s "
             "--rebuild-masters\n",
             lost, up->cluster.masters, up->cluster.dir, up->cluster.dir);
+}
+
+/* Prints what up->rebuilding waits for, and how to go on. */
+static void explain_rebuild(const struct up *up)
+{
+    char *line = NULL;
+    char *last = NULL;
+    size_t size = 0;
+    FILE *in = fopen(up->rebuilding->log, "re");
+    while (in != NULL && getline(&line, &size, in) > 0) {
+        const char *text = strstr(line, "event=restoring ") == NULL ? NULL : strstr(line, "text=");
+        if (text == NULL)
+            continue;
+        free(last);
+        last = cli_format("%s", text + strlen("text="));
+    }
+    if (in != NULL)
+        (void)fclose(in);
+    if (last == NULL)
+        local_show_log(up->rebuilding);
+    else
+        (void)fprintf(stderr, "master %u says: %s", up->rebuilding->id, last);
+    (void)fprintf(stderr,
+                  "The logs are in %s/log. To go on, repeat this command; to give up lost nodes, "
+                  "add --without NODE,...\n",
+                  up->cluster.dir);
+    free(last);
+    free(line);
 }
 
 static enum cli_exit ended_at_once(const struct up *up, const struct local_process *process)
@@ -112,7 +141,7 @@ static enum cli_exit watch_children(struct up *up)
         cli_error(up->cli, CLI_UNREACHABLE, "the cluster does not serve yet: waiting for %s%s%s",
                   up->waits_for, catena_error_text()[0] != '\0' ? ": " : "", catena_error_text());
     if (up->rebuilding != NULL) {
-        up_explain_rebuild(up);
+        explain_rebuild(up);
         return exit;
     }
     for (size_t i = 0; i < up->cluster.count; i++)
