@@ -526,6 +526,7 @@ CATENA_API enum catena_status catena_object_parts(struct catena_client *client, 
 #include "catena_retention.h"   /* versions that nobody can remove */
 #include "catena_rewrap.h"      /* moving encrypted versions to another key */
 #include "catena_snapshot.h"    /* read-only states of whole buckets */
+#include "catena_stage.h"       /* the routine that every copy goes through */
 #include "catena_transaction.h" /* several keys at one instant; renames */
 #include "catena_versions.h"    /* buckets that keep what is overwritten and deleted */
 #include "catena_watch.h"       /* the changes of a bucket */
