@@ -2,63 +2,145 @@
 
 #include "tests/unit/base/suite.h"
 
+static const struct cli cli = {.is_quiet = true, .timeout_ms = 60000};
+
+static void stop_pool(const struct cli *unused, void *pool)
+{
+    (void)unused;
+    pool_stop(pool);
+}
+
+/* The report stops the pool when pool_enter() has looked for room once. */
+static bool enters(struct pool *pool, uint64_t weight)
+{
+    pool_report(pool, stop_pool, pool);
+    bool is_in = pool_enter(pool, weight);
+    pool->is_stopped = false;
+    return is_in;
+}
+
+static void leave_and_close(struct pool *pool, uint64_t first, uint64_t second)
+{
+    pool_leave(pool, first);
+    pool_leave(pool, second);
+    pool_close(pool);
+    ck_assert_uint_eq(pool->weight, 0);
+}
+
 START_TEST(count_is_bounded)
 {
     struct pool pool;
-    pool_init(&pool, 2, UINT64_MAX);
-    ck_assert(pool_enter(&pool, 1));
-    ck_assert(pool_enter(&pool, 1));
-    ck_assert(!pool_enter(&pool, 1));
+    pool_open(&pool, &(struct pool_setup){.cli = &cli, .count_max = 2});
+    ck_assert(enters(&pool, 1));
+    ck_assert(enters(&pool, 1));
+    ck_assert(!enters(&pool, 1));
     pool_leave(&pool, 1);
-    ck_assert(pool_enter(&pool, 1));
+    ck_assert(enters(&pool, 1));
+    leave_and_close(&pool, 1, 1);
 }
 END_TEST
 
 START_TEST(bytes_are_bounded)
 {
     struct pool pool;
-    pool_init(&pool, 100, 10);
-    ck_assert(pool_enter(&pool, 6));
-    ck_assert(!pool_enter(&pool, 6));
-    ck_assert(pool_enter(&pool, 4));
+    pool_open(&pool, &(struct pool_setup){.cli = &cli, .weight_max = 10});
+    ck_assert(enters(&pool, 6));
+    ck_assert(!enters(&pool, 6));
+    ck_assert(enters(&pool, 4));
     pool_leave(&pool, 6);
-    ck_assert(pool_enter(&pool, 6));
+    ck_assert(enters(&pool, 6));
+    leave_and_close(&pool, 4, 6);
 }
 END_TEST
 
 START_TEST(piece_larger_than_the_pool_goes_alone)
 {
     struct pool pool;
-    pool_init(&pool, 100, 10);
-    ck_assert(pool_enter(&pool, 100));
-    ck_assert(!pool_enter(&pool, 0));
+    pool_open(&pool, &(struct pool_setup){.cli = &cli, .weight_max = 10});
+    ck_assert(enters(&pool, 100));
+    ck_assert(!enters(&pool, 0));
     pool_leave(&pool, 100);
-    ck_assert(pool_is_empty(&pool, 0));
+    ck_assert(!pool_wait(&pool));
+    pool_close(&pool);
 }
 END_TEST
 
-static void *leave_all(void *context)
+struct tally {
+    struct pool pool;
+    pthread_t main;
+    unsigned printed;
+    atomic_uint closed;
+};
+
+static void *open_local(void *context)
 {
-    struct pool *pool = context;
-    for (unsigned i = 0; i < 1000; i++)
-        pool_leave(pool, 1);
-    return NULL;
+    return context;
 }
 
-START_TEST(end_is_noticed_across_threads)
+static void close_local(void *local)
+{
+    ((struct tally *)local)->closed++;
+}
+
+static void print(const struct cli *unused, void *report)
+{
+    struct tally *tally = report;
+    (void)unused;
+    tally->printed += pthread_equal(pthread_self(), tally->main) != 0;
+}
+
+static void report(void *task)
+{
+    pool_report(task, print, pool_local());
+}
+
+static void continue_in_another(void *task)
+{
+    pool_add(task, report, task);
+}
+
+START_TEST(all_tasks_run_and_the_main_thread_prints_their_reports)
+{
+    struct tally tally = {.main = pthread_self()};
+    pool_open(&tally.pool, &(struct pool_setup){.cli = &cli,
+                                                .threads = 3,
+                                                .count_max = 8,
+                                                .context = &tally,
+                                                .open = open_local,
+                                                .close = close_local});
+    for (unsigned i = 0; i < 1000; i++) {
+        ck_assert(pool_enter(&tally.pool, 1));
+        pool_run(&tally.pool, 1, continue_in_another, &tally.pool);
+    }
+    pool_stop(&tally.pool);
+    ck_assert(!pool_enter(&tally.pool, 0));
+    pool_close(&tally.pool);
+    ck_assert_uint_eq(tally.printed, 1000);
+    ck_assert_uint_eq(tally.closed, 3);
+    ck_assert_uint_eq(tally.pool.weight, 0);
+}
+END_TEST
+
+START_TEST(races_are_counted_and_outages_are_timed)
 {
     struct pool pool;
-    pthread_t thread;
-    pool_init(&pool, 1000, UINT64_MAX);
-    for (unsigned i = 0; i < 1000; i++)
-        ck_assert(pool_enter(&pool, 1));
-    ck_assert(!pool_is_empty(&pool, 1));
-    ck_assert_int_eq(pthread_create(&thread, NULL, leave_all, &pool), 0);
-    ck_assert(pool_is_empty(&pool, 30000));
-    ck_assert_int_eq(pthread_join(thread, NULL), 0);
-    ck_assert_uint_eq(pool.bytes, 0);
+    struct cli hasty = {.timeout_ms = 1};
+    struct pool_retry retry = {0};
+    pool_open(&pool, &(struct pool_setup){.cli = &cli});
+    for (unsigned i = 1; i < POOL_RACES_MAX; i++)
+        ck_assert(pool_retry(&pool, &retry, false));
+    ck_assert(!pool_retry(&pool, &retry, false));
+    ck_assert(pool_retry(&pool, &retry, true));
+    pool.setup.cli = &hasty;
+    ck_assert(!pool_retry(&pool, &retry, true));
+    pool.setup.is_patient = true;
+    ck_assert(pool_retry(&pool, &retry, true));
+    pool_stop(&pool);
+    ck_assert(!pool_retry(&pool, &retry, true));
+    pool_close(&pool);
 }
 END_TEST
 
 SUITE_MAIN("cli_pool", count_is_bounded, bytes_are_bounded, piece_larger_than_the_pool_goes_alone,
-           end_is_noticed_across_threads)
+           all_tasks_run_and_the_main_thread_prints_their_reports,
+           races_are_counted_and_outages_are_timed)

@@ -19,11 +19,11 @@ static struct sync table_of(const char *names)
 }
 
 /* Releases the table. */
-static void expect_removals(struct sync *sync, enum sync_verdict verdict, const char *names)
+static void expect_removals(struct sync *sync, bool is_allowed, const char *names)
 {
     uint64_t count = 0;
     char *found = cli_format("%s", "");
-    ck_assert_int_eq(sync_judge(sync, UINT64_MAX, &count), verdict);
+    ck_assert_int_eq(sync_may_remove(sync, &count), is_allowed);
     for (size_t i = 0; i < sync->count; i++) {
         if (sync->entries[i].stays)
             continue;
@@ -45,7 +45,7 @@ START_TEST(what_is_no_file_keeps_its_object_and_those_below)
     (void)sync_want(&sync, "b");
     sync_keep(&sync, "link");
     sync_keep(&sync, "none");
-    expect_removals(&sync, SYNC_ALLOWED, "a link! link0 links");
+    expect_removals(&sync, true, "a link! link0 links");
 }
 END_TEST
 
@@ -54,7 +54,7 @@ START_TEST(directories_stay_above_what_stays)
     struct sync sync = table_of("a a/ a/b/ a/b/c a/bc/ d/ d/e/ !d/e/f d/g h/ i/");
     ck_assert_ptr_nonnull(sync_want(&sync, "a/b/c"));
     ck_assert_ptr_null(sync_want(&sync, "h/new"));
-    expect_removals(&sync, SYNC_ALLOWED, "a a/bc/ d/g i/");
+    expect_removals(&sync, true, "a a/bc/ d/g i/");
 }
 END_TEST
 
@@ -65,24 +65,23 @@ START_TEST(only_a_file_shows_that_the_source_is_there)
     (void)sync_want(&sync, "excluded");
     (void)sync_want(&sync, "stray");
     sync_keep(&sync, "lost+found/");
-    expect_removals(&sync, SYNC_NO_MATCH, "a");
+    expect_removals(&sync, false, "a");
 }
 END_TEST
 
 START_TEST(target_without_files_needs_no_match)
 {
     struct sync sync = table_of("lost+found/ !excluded");
-    expect_removals(&sync, SYNC_ALLOWED, "lost+found/");
+    expect_removals(&sync, true, "lost+found/");
 }
 END_TEST
 
-START_TEST(limit_is_the_last_count_that_is_allowed)
+START_TEST(directories_count_as_removals)
 {
     uint64_t count = 0;
     struct sync sync = table_of("a b c/");
     (void)sync_want(&sync, "a");
-    ck_assert_int_eq(sync_judge(&sync, 2, &count), SYNC_ALLOWED);
-    ck_assert_int_eq(sync_judge(&sync, 1, &count), SYNC_TOO_MANY);
+    ck_assert(sync_may_remove(&sync, &count));
     ck_assert_uint_eq(count, 2);
     sync_release(&sync);
 }
@@ -106,5 +105,5 @@ END_TEST
 
 SUITE_MAIN("cli_sync", what_is_no_file_keeps_its_object_and_those_below,
            directories_stay_above_what_stays, only_a_file_shows_that_the_source_is_there,
-           target_without_files_needs_no_match, limit_is_the_last_count_that_is_allowed,
+           target_without_files_needs_no_match, directories_count_as_removals,
            objects_that_cannot_be_files_are_not_removed)

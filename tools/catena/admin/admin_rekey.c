@@ -11,7 +11,7 @@
 
 #include "tools/catena/admin/rekey_count.h"
 #include "tools/catena/common/name.h"
-#include "tools/catena/common/progress.h"
+#include "tools/catena/common/pool.h"
 #include "tools/catena/common/unseal.h"
 
 enum {
@@ -24,6 +24,7 @@ enum {
 _Static_assert((int)CATENA_WRAP_BYTES == SEALED_WRAP_BYTES, "the library takes these wraps");
 
 struct job {
+    struct rekey *rekey;
     const struct catena_version_item *item;
     uint8_t wrap[SEALED_WRAP_BYTES];
     bool only_if_unlocked; /* the version has this wrap, and is to lose its others */
@@ -51,10 +52,10 @@ struct rekey {
     bool is_in_snapshot; /* `bucket` is a snapshot, which is counted apart first */
     struct rekey_count snapshot_count;
 
-    /* The current page. Each job belongs to the thread that drew its index. */
+    /* The current page. Each job belongs to the thread that runs it. */
     struct job jobs[PAGE_ITEMS];
     size_t job_count;
-    atomic_size_t next_job;
+    struct pool pool;
 };
 
 static void warn(struct rekey *rekey, struct slice key, const char *kind, const char *id,
@@ -112,32 +113,25 @@ static bool is_fatal(enum catena_status status)
            status != CATENA_NO_BUCKET && status != CATENA_TOO_LARGE && status != CATENA_CORRUPT;
 }
 
-static void *work(void *context)
+static void work(void *task)
 {
-    struct rekey *rekey = context;
-    size_t index;
-    while ((index = atomic_fetch_add(&rekey->next_job, 1)) < rekey->job_count) {
-        struct job *job = &rekey->jobs[index];
-        job->status = run_job(rekey, job);
-        if (job->status != CATENA_OK)
-            job->error = cli_format("%s", catena_error_text());
-        if (is_fatal(job->status))
-            atomic_store(&rekey->next_job, rekey->job_count);
-    }
-    return NULL;
+    struct job *job = task;
+    if (job->rekey->pool.is_stopped)
+        return;
+    job->status = run_job(job->rekey, job);
+    if (job->status != CATENA_OK)
+        job->error = cli_format("%s", catena_error_text());
+    if (is_fatal(job->status))
+        pool_stop(&job->rekey->pool);
 }
 
 static enum cli_exit run_jobs(struct rekey *rekey)
 {
-    pthread_t threads[THREADS_MAX];
-    size_t started = 0;
-    atomic_store(&rekey->next_job, 0);
-    while (started < THREADS_MAX && started + 1 < rekey->job_count &&
-           pthread_create(&threads[started], NULL, work, rekey) == 0)
-        started++;
-    (void)work(rekey);
-    while (started > 0)
-        (void)pthread_join(threads[--started], NULL);
+    unsigned threads = rekey->job_count < THREADS_MAX ? (unsigned)rekey->job_count : THREADS_MAX;
+    pool_open(&rekey->pool, &(struct pool_setup){.cli = rekey->cli, .threads = threads});
+    for (size_t i = 0; i < rekey->job_count; i++)
+        pool_add(&rekey->pool, work, &rekey->jobs[i]);
+    pool_close(&rekey->pool);
 
     enum cli_exit exit = CLI_OK;
     for (size_t i = 0; i < rekey->job_count; i++) {
@@ -168,7 +162,7 @@ static enum cli_exit listing_failed(const struct rekey *rekey, enum catena_statu
 
 static void take_version(struct rekey *rekey, const struct catena_version_item *item)
 {
-    struct job job = {.item = item};
+    struct job job = {.rekey = rekey, .item = item};
     struct rekey_count *count = rekey->is_in_snapshot ? &rekey->snapshot_count : &rekey->count;
     enum rekey_state state =
         rekey_count_add(count, slice_of(item->meta, item->meta_length), false, job.wrap);

@@ -309,13 +309,13 @@ static void copy_several(struct command *command, struct copy *copy)
 {
     const char *target = command->target;
     char *directory = cli_format("%s%s", target, target[strlen(target) - 1] == '/' ? "" : "/");
-    for (size_t i = 0; i < command->source_count && copy_goes_on(copy); i++) {
+    for (size_t i = 0; i < command->source_count && pool_goes_on(&copy->pool); i++) {
         const char *source = command->sources[i];
         if (command->is_recursive && is_tree(command, source))
             copy_tree_into(command, copy, source, directory);
         else
             copy_file(command, copy, source, directory);
-        copy_pump(copy);
+        pool_pump(&copy->pool);
     }
     free(directory);
 }

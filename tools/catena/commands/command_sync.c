@@ -4,6 +4,7 @@
 #include <sys/stat.h>
 
 #include "tools/catena/common/commands.h"
+#include "tools/catena/common/deletions.h"
 #include "tools/catena/common/snapshots.h"
 #include "tools/catena/common/update.h"
 #include "tools/catena/copy/across.h"
@@ -11,16 +12,11 @@
 enum { SYNC_KEY_FILE };
 
 static const struct cli_option options[] = {
-    UNSEAL_KEY_FILE,
-    {"delete", 0, NULL, "remove from TO what FROM does not have"},
-    {"max-delete", 0, "N", "change nothing if --delete would remove more than N entries"},
-    PREVIEW_OPTION,
-    COPY_PRESERVE,
-    COPY_INCLUDE,
-    COPY_EXCLUDE,
-    COPY_NO_GUESS,
-    UPDATE_RETAIN,
-    UPDATE_LEGAL_HOLD,
+    UNSEAL_KEY_FILE,      {"delete", 0, NULL, "remove from TO what FROM does not have"},
+    DELETIONS_MAX_OPTION, PREVIEW_OPTION,
+    COPY_PRESERVE,        COPY_INCLUDE,
+    COPY_EXCLUDE,         COPY_NO_GUESS,
+    UPDATE_RETAIN,        UPDATE_LEGAL_HOLD,
     UPDATE_FENCE,
 };
 

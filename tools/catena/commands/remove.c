@@ -89,15 +89,14 @@ static void remove_one(struct cli *cli, const struct name *name, struct removal 
         preview_one(cli, name, removal, slice_of(key, key_length), op);
         return;
     }
-    while (!pool_enter(&removal->pool, 0))
-        if (interrupt_seen())
-            return;
+    if (!pool_enter(&removal->pool, 0))
+        return;
     struct catena_op_options whole =
         update_options(cli, name->bucket, slice_of(key, key_length), op);
     enum catena_status status;
     while ((status = catena_delete_async(cli->client, name->bucket, key, key_length, &whole,
                                          on_deleted, removal)) == CATENA_BUSY)
-        pool_wait(&removal->pool);
+        (void)pool_wait(&removal->pool);
     if (status != CATENA_OK) {
         note_failure(removal, status);
         pool_leave(&removal->pool, 0);
@@ -137,8 +136,7 @@ static void remove_top(struct cli *cli, const struct name *name, struct removal 
 static enum cli_exit finish(struct cli *cli, const struct name *name, struct removal *removal,
                             const char *what, uint64_t *ret_removed)
 {
-    while (!pool_is_empty(&removal->pool, 1000))
-        continue;
+    pool_close(&removal->pool);
     *ret_removed = removal->removed;
     if (removal->changed > 0)
         cli_note(cli, "objects written meanwhile were kept: %llu of the %s",
@@ -193,8 +191,7 @@ static bool goes_on(struct versions *versions)
 
 static unsigned refused_in_the_end(struct removal *removal)
 {
-    while (!pool_is_empty(&removal->pool, 1000))
-        continue;
+    pool_drain(&removal->pool);
     return removal->refused;
 }
 
@@ -255,7 +252,7 @@ enum cli_exit remove_versions(struct cli *cli, const struct name *name, bool is_
 {
     struct removal removal = {.status = CATENA_OK};
     struct versions versions = {.cli = cli, .name = name, .removal = &removal};
-    pool_init(&removal.pool, IN_FLIGHT_MAX, UINT64_MAX);
+    pool_open(&removal.pool, &(struct pool_setup){.cli = cli, .count_max = IN_FLIGHT_MAX});
     (void)pthread_mutex_init(&removal.mutex, NULL);
     interrupt_catch();
     struct catena_object_lock lock;
@@ -276,7 +273,7 @@ enum cli_exit remove_tree(struct cli *cli, const struct name *name, uint64_t *re
     struct removal removal = {.status = CATENA_OK};
     struct name below = *name;
     char *key = NULL;
-    pool_init(&removal.pool, IN_FLIGHT_MAX, UINT64_MAX);
+    pool_open(&removal.pool, &(struct pool_setup){.cli = cli, .count_max = IN_FLIGHT_MAX});
     (void)pthread_mutex_init(&removal.mutex, NULL);
     interrupt_catch();
     name_make_directory(&below, &key);

@@ -49,12 +49,12 @@ static bool look_at(void *context, const struct catena_version_item *item)
     if (item->is_marker)
         return true;
     op.id = item->id;
-    while (!pool_enter(&survey->pool, 0))
-        continue;
-    enum catena_status status =
-        interrupt_seen() ? CATENA_CANCELLED
-                         : catena_stat_async(survey->cli->client, survey->bucket, item->key,
-                                             item->key_length, &op, on_read, survey);
+    if (!pool_enter(&survey->pool, 0)) {
+        survey->failure = CATENA_CANCELLED;
+        return false;
+    }
+    enum catena_status status = catena_stat_async(survey->cli->client, survey->bucket, item->key,
+                                                  item->key_length, &op, on_read, survey);
     if (status != CATENA_OK) {
         survey->failure = status;
         pool_leave(&survey->pool, 0);
@@ -75,10 +75,9 @@ enum catena_status staying_count(struct cli *cli, const struct name *name, bool 
     struct survey survey = {
         .cli = cli, .bucket = name->bucket, .time_ms = cluster->time_ms, .staying = staying};
     catena_cluster_free(cluster);
-    pool_init(&survey.pool, IN_FLIGHT_MAX, UINT64_MAX);
+    pool_open(&survey.pool, &(struct pool_setup){.cli = cli, .count_max = IN_FLIGHT_MAX});
     status = versions_walk_tree(cli, name, is_tree, look_at, &survey);
-    while (!pool_is_empty(&survey.pool, 1000))
-        continue;
+    pool_close(&survey.pool);
     return status != CATENA_OK ? status : survey.failure;
 }
 

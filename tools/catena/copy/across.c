@@ -37,7 +37,6 @@ struct job {
     struct content content;
     const struct sync_entry *target; /* NULL: there is none, or this is no sync */
     bool has_attributes;             /* the target has those of the source that count */
-    uint64_t pooled;                 /* what it takes of the pool */
 };
 
 static bool fails(struct outcome *outcome, enum catena_status status, const char *verb,
@@ -276,7 +275,7 @@ static void copy_counted(struct copy *copy, const struct name *from, const struc
     if (outcome.status == CATENA_OK)
         copy_done(copy, outcome.size);
     else if (outcome.status == CATENA_CONDITION_FAILED && copy->options->keeps_existing)
-        copy_count(copy, &copy->skipped);
+        copy->skipped++;
     else
         copy_failed(copy, cli_exit_of(outcome.status),
                     cli_format("cannot %s %s/%s: %s", outcome.verb, outcome.at->bucket,
@@ -327,8 +326,8 @@ static void copy_if_different(const struct job *job)
     if (copy->options->keeps_existing)
         op.condition = CATENA_IF_ABSENT;
     if (is_unchanged(job))
-        copy_count(copy, &copy->unchanged);
-    else if (!copy_goes_on(copy) || copy_keeps_existing(copy, to.bucket, to.key))
+        copy->unchanged++;
+    else if (!pool_goes_on(&copy->pool) || copy_keeps_existing(copy, to.bucket, to.key))
         return;
     else if (job->target != NULL && job->target->content.is_sealed && !job->content.is_sealed)
         copy_failed(copy, CLI_FAILED,
@@ -343,13 +342,11 @@ static void run_job(void *context)
 {
     struct job *job = context;
     struct copy *copy = job->tree->copy;
-    uint64_t pooled = job->pooled;
-    if (copy_goes_on(copy))
+    if (pool_goes_on(&copy->pool))
         copy_if_different(job);
     free(job->from);
     free(job->to);
     free(job);
-    pool_leave(&copy->pool, pooled);
 }
 
 /* The directory's own mark, which a whole bucket does not need; unless somebody gave it bytes. */
@@ -395,11 +392,11 @@ static bool start(void *context, const struct catena_list_item *item)
                 copy, CLI_FAILED,
                 cli_format("cannot copy %s/%s: %s", tree->from->bucket, item->key, problem));
         free(to);
-        return copy_goes_on(copy);
+        return pool_goes_on(&copy->pool);
     }
     /* A large object is a stream, of which a few pieces are in memory. */
     uint64_t pooled = item->size < COPY_WHOLE_BYTES ? item->size : COPY_WHOLE_BYTES;
-    if (!copy_enter(copy, pooled)) {
+    if (!pool_enter(&copy->pool, pooled)) {
         free(to);
         return false;
     }
@@ -410,11 +407,10 @@ static bool start(void *context, const struct catena_list_item *item)
         .to = to,
         .content = content_of(item),
         .target = sync_want(&tree->sync, to),
-        .pooled = pooled,
     };
     job->has_attributes = job->target != NULL && has_attributes(copy, item, job->target);
-    workers_add(&copy->workers, run_job, job);
-    return copy_goes_on(copy);
+    pool_run(&copy->pool, pooled, run_job, job);
+    return pool_goes_on(&copy->pool);
 }
 
 static bool match(void *context, const struct catena_list_item *item)

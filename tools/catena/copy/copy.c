@@ -11,12 +11,11 @@
 #include "tools/catena/common/walk.h"
 #include "tools/shared/json.h"
 
-struct copy_message {
-    struct copy_message *next;
-    enum cli_exit exit; /* CLI_OK: a remark, or an action */
-    const char *verb;   /* of an action of a dry run, whose key or path is the text; else NULL */
-    char *bucket;       /* of that key */
-    char *text;
+/* What a dry run would do. */
+struct action {
+    const char *verb;
+    char *bucket; /* NULL: the name is a local path */
+    char *name;
 };
 
 enum cli_exit copy_begin(struct copy *copy, struct cli *cli, const struct copy_options *options,
@@ -25,17 +24,17 @@ enum cli_exit copy_begin(struct copy *copy, struct cli *cli, const struct copy_o
     enum cli_exit exit = cli_open(cli);
     if (exit != CLI_OK)
         return exit;
-    *copy = (struct copy){.cli = cli, .options = options, .bytes_total = PROGRESS_UNKNOWN};
-    copy->messages_end = &copy->messages;
+    *copy = (struct copy){.cli = cli, .options = options};
     keep_init(&copy->keep, options->is_sidecar);
     copy->keep.preserves = options->preserves;
-    pool_init(&copy->pool, COPY_IN_FLIGHT, COPY_IN_FLIGHT_BYTES);
-    (void)pthread_mutex_init(&copy->mutex, NULL);
-    progress_init(&copy->progress, cli, what);
+    pool_open(&copy->pool, &(struct pool_setup){.cli = cli,
+                                                .threads = POOL_THREADS,
+                                                .count_max = COPY_IN_FLIGHT,
+                                                .weight_max = COPY_IN_FLIGHT_BYTES,
+                                                .title = what});
     local_file_prepare();
     interrupt_catch();
-    return workers_start(&copy->workers) ? CLI_OK
-                                         : cli_error(cli, CLI_FAILED, "cannot start a thread");
+    return CLI_OK;
 }
 
 char *copy_path(const struct copy *copy, const char *path)
@@ -43,28 +42,17 @@ char *copy_path(const struct copy *copy, const char *path)
     return cli_format("%s/%s", copy->directory, path);
 }
 
-void copy_count(struct copy *copy, uint64_t *counter)
-{
-    (void)pthread_mutex_lock(&copy->mutex);
-    ++*counter;
-    (void)pthread_mutex_unlock(&copy->mutex);
-}
-
 void copy_moved(void *context, uint64_t bytes)
 {
     struct copy *copy = context;
-    (void)pthread_mutex_lock(&copy->mutex);
-    copy->bytes += bytes;
-    (void)pthread_mutex_unlock(&copy->mutex);
-    copy_pump(copy);
+    copy->pool.bytes += bytes;
+    pool_pump(&copy->pool);
 }
 
 void copy_done(struct copy *copy, uint64_t bytes)
 {
-    (void)pthread_mutex_lock(&copy->mutex);
-    copy->files++;
-    copy->bytes += bytes;
-    (void)pthread_mutex_unlock(&copy->mutex);
+    copy->pool.files++;
+    copy->pool.bytes += bytes;
 }
 
 void copy_transferred(struct copy *copy, enum cli_exit exit)
@@ -72,33 +60,21 @@ void copy_transferred(struct copy *copy, enum cli_exit exit)
     if (exit == CLI_OK)
         copy_done(copy, 0);
     else if (exit == CLI_CONDITION && copy->options->keeps_existing)
-        copy_count(copy, &copy->skipped);
+        copy->skipped++;
     else
         copy_failed(copy, exit, NULL);
 }
 
-static void add_message(struct copy *copy, struct copy_message content)
-{
-    struct copy_message *message = cli_alloc(sizeof *message);
-    *message = content;
-    (void)pthread_mutex_lock(&copy->mutex);
-    *copy->messages_end = message;
-    copy->messages_end = &message->next;
-    (void)pthread_mutex_unlock(&copy->mutex);
-}
-
 void copy_failed(struct copy *copy, enum cli_exit exit, char *text)
 {
-    (void)pthread_mutex_lock(&copy->mutex);
     copy->failed++;
-    if (copy->exit == CLI_OK)
-        copy->exit = exit;
+    enum cli_exit none = CLI_OK;
+    (void)atomic_compare_exchange_strong(&copy->exit, &none, exit);
     if (exit == CLI_UNREACHABLE || exit == CLI_NO_SPACE || exit == CLI_FENCED ||
         exit == CLI_INTERRUPTED)
-        copy->is_stopped = true;
-    (void)pthread_mutex_unlock(&copy->mutex);
+        pool_stop(&copy->pool);
     if (text != NULL)
-        add_message(copy, (struct copy_message){.exit = exit, .text = text});
+        pool_say(&copy->pool, exit, text);
 }
 
 void copy_status_failed(struct copy *copy, enum catena_status status, const char *error,
@@ -109,7 +85,7 @@ void copy_status_failed(struct copy *copy, enum catena_status status, const char
     char *text = cli_format("cannot %s %s/%s: %s", verb, copy->name->bucket, key, error);
     copy_failed(copy, cli_exit_of(status), text);
     if (status == CATENA_NO_BUCKET || status == CATENA_WRONG_CLUSTER)
-        copy_stop(copy);
+        pool_stop(&copy->pool);
 }
 
 void copy_local_failed(struct copy *copy, const char *verb, const char *path, int why)
@@ -118,15 +94,10 @@ void copy_local_failed(struct copy *copy, const char *verb, const char *path, in
                 cli_format("cannot %s %s/%s: %s", verb, copy->directory, path, strerror(why)));
 }
 
-void copy_remark(struct copy *copy, char *text)
-{
-    add_message(copy, (struct copy_message){.text = text});
-}
-
 void copy_skipped(struct copy *copy, char *text)
 {
-    copy_count(copy, &copy->skipped);
-    copy_remark(copy, text);
+    copy->skipped++;
+    pool_say(&copy->pool, CLI_OK, text);
 }
 
 bool copy_skips_journal(struct copy *copy, const char *path)
@@ -139,16 +110,37 @@ bool copy_skips_journal(struct copy *copy, const char *path)
     return is_journal;
 }
 
+static void print_action(const struct cli *cli, void *report)
+{
+    struct action *action = report;
+    struct json json;
+    if (!cli->is_json) {
+        (void)printf("%s ", action->verb);
+        name_print(stdout, action->name, strlen(action->name));
+        (void)printf("\n");
+    } else if (action->bucket != NULL) {
+        preview_print(cli, action->verb, action->bucket, slice_of_text(action->name), NULL);
+    } else {
+        json_begin_line(&json, stdout);
+        json_text(&json, "action", action->verb);
+        json_text(&json, "file", action->name);
+        json_finish(&json);
+    }
+    free(action->bucket);
+    free(action->name);
+    free(action);
+}
+
 bool copy_only_tells(struct copy *copy, const char *verb, const char *bucket, const char *name)
 {
     if (!copy->options->is_dry_run)
         return false;
-    copy_count(copy, strcmp(verb, "remove") == 0 ? &copy->to_remove : &copy->to_copy);
-    add_message(copy, (struct copy_message){
-                          .verb = verb,
-                          .bucket = bucket == NULL ? NULL : cli_format("%s", bucket),
-                          .text = cli_format("%s", name),
-                      });
+    ++*(strcmp(verb, "remove") == 0 ? &copy->to_remove : &copy->to_copy);
+    struct action *action = cli_alloc(sizeof *action);
+    *action = (struct action){.verb = verb,
+                              .bucket = bucket == NULL ? NULL : cli_format("%s", bucket),
+                              .name = cli_format("%s", name)};
+    pool_report(&copy->pool, print_action, action);
     return true;
 }
 
@@ -207,98 +199,20 @@ bool copy_keeps_existing(struct copy *copy, const char *bucket, const char *key)
         catena_stat(copy->cli->client, bucket, key, strlen(key), NULL, &info) == CATENA_OK;
     catena_info_release(&info);
     if (exists)
-        copy_count(copy, &copy->skipped);
+        copy->skipped++;
     return exists;
 }
 
 void copy_goes_into(struct copy *copy, const struct name *name)
 {
-    (void)pthread_mutex_lock(&copy->mutex);
-    text_format(copy->target_bucket, sizeof copy->target_bucket, "%s", name->bucket);
-    (void)pthread_mutex_unlock(&copy->mutex);
-}
-
-void copy_stop(struct copy *copy)
-{
-    (void)pthread_mutex_lock(&copy->mutex);
-    copy->is_stopped = true;
-    (void)pthread_mutex_unlock(&copy->mutex);
-}
-
-bool copy_goes_on(struct copy *copy)
-{
-    (void)pthread_mutex_lock(&copy->mutex);
-    bool is_stopped = copy->is_stopped;
-    (void)pthread_mutex_unlock(&copy->mutex);
-    return !is_stopped && !interrupt_seen();
-}
-
-bool copy_enter(struct copy *copy, uint64_t bytes)
-{
-    while (copy_goes_on(copy)) {
-        bool is_in = pool_enter(&copy->pool, bytes);
-        copy_pump(copy);
-        if (is_in)
-            return true;
-    }
-    return false;
+    if (!atomic_exchange(&copy->has_target_bucket, true))
+        text_format(copy->target_bucket, sizeof copy->target_bucket, "%s", name->bucket);
 }
 
 void copy_clear(void *context)
 {
     struct copy *copy = context;
-    progress_clear(&copy->progress);
-}
-
-static void print_action(const struct cli *cli, const struct copy_message *action)
-{
-    struct json json;
-    if (!cli->is_json) {
-        (void)printf("%s ", action->verb);
-        name_print(stdout, action->text, strlen(action->text));
-        (void)printf("\n");
-    } else if (action->bucket != NULL) {
-        preview_print(cli, action->verb, action->bucket, slice_of_text(action->text), NULL);
-    } else {
-        json_begin_line(&json, stdout);
-        json_text(&json, "action", action->verb);
-        json_text(&json, "file", action->text);
-        json_finish(&json);
-    }
-}
-
-/* Takes the message. */
-static void print_message(const struct cli *cli, struct copy_message *message)
-{
-    if (message->verb != NULL)
-        print_action(cli, message);
-    else if (message->exit == CLI_OK)
-        cli_note(cli, "%s", message->text);
-    else
-        (void)cli_error(cli, message->exit, "%s", message->text);
-    free(message->bucket);
-    free(message->text);
-    free(message);
-}
-
-void copy_pump(struct copy *copy)
-{
-    (void)pthread_mutex_lock(&copy->mutex);
-    struct copy_message *message = copy->messages;
-    copy->messages = NULL;
-    copy->messages_end = &copy->messages;
-    uint64_t bytes = copy->bytes;
-    uint64_t total = copy->bytes_total;
-    uint64_t files = copy->files;
-    (void)pthread_mutex_unlock(&copy->mutex);
-    if (message != NULL)
-        progress_clear(&copy->progress);
-    while (message != NULL) {
-        struct copy_message *next = message->next;
-        print_message(copy->cli, message);
-        message = next;
-    }
-    progress_update(&copy->progress, bytes, total, files);
+    progress_clear(&copy->pool.progress);
 }
 
 void copy_walk(struct copy *copy, const struct name *source,
@@ -307,7 +221,7 @@ void copy_walk(struct copy *copy, const struct name *source,
     uint64_t found = 0;
     /* The total is known only if all that is listed is copied. */
     uint64_t *total =
-        copy->options->is_sync || copy->options->filter.count > 0 ? NULL : &copy->bytes_total;
+        copy->options->is_sync || copy->options->filter.count > 0 ? NULL : &copy->pool.bytes_total;
     if (total != NULL && *total == PROGRESS_UNKNOWN)
         *total = 0;
     enum catena_status status =
@@ -323,9 +237,7 @@ void copy_walk(struct copy *copy, const struct name *source,
 
 bool copy_drain(struct copy *copy)
 {
-    while (!pool_is_empty(&copy->pool, 100))
-        copy_pump(copy);
-    copy_pump(copy);
+    pool_drain(&copy->pool);
     return copy->exit == CLI_OK && !interrupt_seen();
 }
 
@@ -333,8 +245,8 @@ static void print_json(const struct copy *copy, uint64_t elapsed)
 {
     struct json json;
     (copy->options->is_dry_run ? json_begin_line : json_begin)(&json, stdout);
-    json_number(&json, "files", copy->files);
-    json_number(&json, "bytes", copy->bytes);
+    json_number(&json, "files", copy->pool.files);
+    json_number(&json, "bytes", copy->pool.bytes);
     json_number(&json, "failed", copy->failed);
     json_number(&json, "skipped", copy->skipped);
     if (copy->options->is_sync) {
@@ -355,9 +267,9 @@ static void print_summary(const struct copy *copy, uint64_t elapsed)
     if (copy->options->is_dry_run)
         (void)printf("dry run: %" PRIu64 " to copy", copy->to_copy);
     else
-        (void)printf("%" PRIu64 " file%s, %s in %" PRIu64 ".%" PRIu64 " s", copy->files,
-                     copy->files == 1 ? "" : "s", show_bytes(copy->bytes, amount), elapsed / 1000,
-                     elapsed % 1000 / 100);
+        (void)printf("%" PRIu64 " file%s, %s in %" PRIu64 ".%" PRIu64 " s", copy->pool.files,
+                     copy->pool.files == 1 ? "" : "s", show_bytes(copy->pool.bytes, amount),
+                     elapsed / 1000, elapsed % 1000 / 100);
     if (copy->options->is_dry_run && copy->options->deletes)
         (void)printf(", %" PRIu64 " to remove", copy->to_remove);
     if (copy->options->is_sync)
@@ -378,30 +290,23 @@ static void note_removed(const struct copy *copy)
              is_to_files ? "file" : "object", plural, is_from_files ? "a file" : "a source");
 }
 
-void copy_end(struct copy *copy)
-{
-    (void)copy_drain(copy);
-    workers_stop(&copy->workers);
-    progress_clear(&copy->progress);
-}
-
 enum cli_exit copy_finish(struct copy *copy, enum cli_exit refusal)
 {
-    copy_end(copy);
+    pool_close(&copy->pool);
     if (refusal != CLI_OK)
         return refusal;
     keep_report(&copy->keep, copy->cli);
     if (interrupt_seen() && copy->exit == CLI_OK)
         copy->exit = CLI_INTERRUPTED;
-    uint64_t elapsed = progress_elapsed_ms(&copy->progress);
-    cli_done(copy->cli, "%" PRIu64 " files were copied", copy->files);
+    uint64_t elapsed = progress_elapsed_ms(&copy->pool.progress);
+    cli_done(copy->cli, "%" PRIu64 " files were copied", copy->pool.files);
     if (copy->cli->is_json)
         print_json(copy, elapsed);
     else if (!copy->cli->is_quiet)
         print_summary(copy, elapsed);
     if (copy->removed > 0)
         note_removed(copy);
-    if (copy->files > 0 && copy->target_bucket[0] != '\0' && !interrupt_seen())
+    if (copy->pool.files > 0 && copy->has_target_bucket && !interrupt_seen())
         plaintext_warn(copy->cli, copy->target_bucket);
     if (interrupt_seen())
         return cli_error(

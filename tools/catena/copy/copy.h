@@ -8,11 +8,9 @@
 #include "base/bounds.h"
 #include "tools/catena/common/name.h"
 #include "tools/catena/common/pool.h"
-#include "tools/catena/common/progress.h"
 #include "tools/catena/common/unseal.h"
 #include "tools/catena/copy/copy_options.h"
 #include "tools/catena/copy/keep.h"
-#include "tools/catena/copy/workers.h"
 
 /* Larger objects go one at a time, as streams; smaller ones many at a time, as wholes. */
 enum { COPY_WHOLE_BYTES = 4194304, COPY_IN_FLIGHT = 256, COPY_IN_FLIGHT_BYTES = 33554432 };
@@ -22,26 +20,19 @@ struct copy {
     const struct copy_options *options;
     /* Of the tree that is being copied: */
     const struct name *name; /* bucket and prefix; the target if both sides are in the cluster */
-    char target_bucket[BOUND_BUCKET_NAME_MAX + 1]; /* empty unless new data goes into a bucket */
-    const char *directory;                         /* the local side */
+    char target_bucket[BOUND_BUCKET_NAME_MAX + 1];
+    atomic_bool has_target_bucket; /* new data goes into it */
+    const char *directory;         /* the local side */
     struct keep keep;
     struct pool pool;
-    struct workers workers;
-    struct progress progress;
-    uint64_t bytes_total;  /* PROGRESS_UNKNOWN: not counted */
-    pthread_mutex_t mutex; /* guards what follows */
-    uint64_t files;
-    uint64_t bytes;
-    uint64_t failed;
-    uint64_t skipped;
-    uint64_t unchanged;
-    uint64_t removed;
-    uint64_t to_copy; /* these two: what a dry run has reported */
-    uint64_t to_remove;
-    enum cli_exit exit; /* of the first failure */
-    bool is_stopped;    /* a failure that the next file would share: start no more */
-    struct copy_message *messages;
-    struct copy_message **messages_end;
+    /* Any thread may add to these, as to the pool's files and bytes. */
+    _Atomic uint64_t failed;
+    _Atomic uint64_t skipped;
+    _Atomic uint64_t unchanged;
+    _Atomic uint64_t removed;
+    _Atomic uint64_t to_copy; /* these two: what a dry run has reported */
+    _Atomic uint64_t to_remove;
+    _Atomic enum cli_exit exit; /* of the first failure */
 };
 
 /* Connects. what: the title of the progress bar. Prints the error; after one there is no copy. */
@@ -50,21 +41,17 @@ enum cli_exit copy_begin(struct copy *copy, struct cli *cli, const struct copy_o
 /* Waits for everything in flight and prints the summary. refusal other than CLI_OK: the copy did
  * not start, and that was printed; it is returned without a summary. */
 enum cli_exit copy_finish(struct copy *copy, enum cli_exit refusal);
-/* The same without the summary, for a caller that prints its own. */
-void copy_end(struct copy *copy);
 
 /* Any thread may call these. They take `text`. */
 void copy_done(struct copy *copy, uint64_t bytes);
 /* The outcome of a transfer that has counted its bytes and printed its error. */
 void copy_transferred(struct copy *copy, enum cli_exit exit);
-void copy_count(struct copy *copy, uint64_t *counter);
 void copy_failed(struct copy *copy, enum cli_exit exit, char *text);
 void copy_status_failed(struct copy *copy, enum catena_status status, const char *error,
                         const char *verb, const char *key);
 /* path: below the directory. why: an errno. */
 void copy_local_failed(struct copy *copy, const char *verb, const char *path, int why);
 void copy_skipped(struct copy *copy, char *text);
-void copy_remark(struct copy *copy, char *text);
 /* With --dry-run, reports what would be done and returns true. bucket NULL: the name is a local
  * path. */
 bool copy_only_tells(struct copy *copy, const char *verb, const char *bucket, const char *name);
@@ -78,21 +65,14 @@ bool copy_has_source(struct copy *copy, const struct name *name,
 bool copy_keeps_existing(struct copy *copy, const char *bucket, const char *key);
 /* Whether the path would be a mount's rename journal in the target. If so, it counts as skipped. */
 bool copy_skips_journal(struct copy *copy, const char *path);
-/* After a failure that every further file would share. */
 /* Notes the bucket that gets new data, for plaintext_warn(). */
 void copy_goes_into(struct copy *copy, const struct name *name);
-void copy_stop(struct copy *copy);
-bool copy_goes_on(struct copy *copy);
 /* A path below the directory, from the working directory. Free it. */
 char *copy_path(const struct copy *copy, const char *path);
 
 /* The rest is for the main thread. */
 void copy_moved(void *copy, uint64_t bytes);
 void copy_clear(void *copy);
-/* Waits for room. False: stopped or interrupted. */
-bool copy_enter(struct copy *copy, uint64_t bytes);
-/* Prints what threads had to say and the bar. */
-void copy_pump(struct copy *copy);
 /* Visits the objects of a source that the filter selects, as walk_tree() does. A listing that fails
  * or is empty is a failure of the copy. */
 void copy_walk(struct copy *copy, const struct name *source,

@@ -38,8 +38,8 @@ static bool restamp(struct copy *copy, const char *key, const struct stat *file,
     op.meta = meta;
     if (!preserve_write(key, file, slice_of(info->meta, info->meta_length), info, meta,
                         &op.meta_length)) {
-        copy_remark(copy, upload_unpreserved_remark(key));
-        copy_count(copy, &copy->unchanged);
+        pool_say(&copy->pool, CLI_OK, upload_unpreserved_remark(key));
+        copy->unchanged++;
         return true;
     }
     in_place = op;
@@ -112,7 +112,7 @@ void copy_store_marker(struct copy *copy, const char *key, const struct stat *st
         if (put != CATENA_CONDITION_FAILED)
             report(copy, put, key);
         else if (copy->options->keeps_existing)
-            copy_count(copy, &copy->skipped);
+            copy->skipped++;
         else if (!update_marker(copy, key, status))
             continue;
         return;

@@ -129,13 +129,13 @@ static void on_got(void *context, const struct catena_result *result)
     job->info.meta = cli_alloc(job->info.meta_length);
     if (job->info.meta_length > 0)
         memcpy(job->info.meta, result->info->meta, job->info.meta_length);
-    workers_add(&copy->workers, write_file, job);
+    pool_add(&copy->pool, write_file, job);
 }
 
 static void fetch_small(struct tree *tree, const char *key, const char *path, uint64_t size)
 {
     struct copy *copy = tree->copy;
-    if (!copy_enter(copy, size))
+    if (!pool_enter(&copy->pool, size))
         return;
     struct job *job = cli_alloc(sizeof *job);
     *job = (struct job){
@@ -148,10 +148,9 @@ static void fetch_small(struct tree *tree, const char *key, const char *path, ui
     for (;;) {
         status = catena_get_async(copy->cli->client, copy->name->bucket, key, strlen(key), NULL,
                                   on_got, job);
-        if (status != CATENA_BUSY || !copy_goes_on(copy))
+        if (status != CATENA_BUSY || !pool_goes_on(&copy->pool))
             break;
-        pool_wait(&copy->pool);
-        copy_pump(copy);
+        (void)pool_wait(&copy->pool);
     }
     if (status != CATENA_OK) {
         copy_status_failed(copy, status, catena_error_text(), "fetch", key);
@@ -193,7 +192,7 @@ static bool make_top(struct tree *tree)
     else if ((tree->top = local_tree_top(copy->directory)) < 0)
         copy_local_failed(copy, "write", "", errno);
     if (tree->top < 0)
-        copy_stop(copy);
+        pool_stop(&copy->pool);
     return tree->top >= 0;
 }
 
@@ -288,10 +287,10 @@ static bool move_sidecar_inside(const struct local_place *place, char **ret_erro
 
 static void note_nested(struct copy *copy, const char *path)
 {
-    copy_remark(
-        copy, cli_format("%s/%s is a directory, so the object of that name is the file " NESTED_FILE
-                         " in it",
-                         copy->directory, path));
+    pool_say(&copy->pool, CLI_OK,
+             cli_format("%s/%s is a directory, so the object of that name is the file " NESTED_FILE
+                        " in it",
+                        copy->directory, path));
 }
 
 /* An object came whose key is a directory, as it turns out. Its file moves into it. */
@@ -369,7 +368,7 @@ static bool has_file(struct copy *copy, const struct catena_list_item *item,
         has_same_bytes(copy, item, place, &status, &fd);
     struct preserved found = preserve_of_file(&status);
     if (is_there && (!copy->options->preserves || preserve_is_met(&wanted, &found)))
-        copy_count(copy, &copy->unchanged);
+        copy->unchanged++;
     else if (is_there && status.st_nlink == 1)
         update_attributes(copy, item, place, fd, &wanted);
     else /* a change in place would also change the file's other names, such as in a snapshot */
@@ -454,8 +453,8 @@ static bool visit(void *context, const struct catena_list_item *item)
 {
     struct tree *tree = context;
     fetch(tree, item);
-    copy_pump(tree->copy);
-    return copy_goes_on(tree->copy);
+    pool_pump(&tree->copy->pool);
+    return pool_goes_on(&tree->copy->pool);
 }
 
 static enum cli_exit prepare_removals(struct tree *tree)

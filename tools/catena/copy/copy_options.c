@@ -2,6 +2,8 @@
 
 #include <string.h>
 
+#include "tools/catena/common/deletions.h"
+
 /* rsync and `aws s3` take /home/ada as a pattern for a copy of /home. Here it would mean
  * /home/home/ada and protect nothing. With several sources, paths do begin with a source's name. */
 static enum cli_exit check_relative(const struct cli *cli, const struct cli_given *rule)
@@ -43,24 +45,20 @@ static enum cli_exit parse_rules(const struct cli *cli, struct filter *filter)
 
 enum cli_exit copy_options_parse(const struct cli *cli, struct copy_options *ret_options)
 {
-    const char *most = cli_value(cli, "max-delete");
+    uint64_t removals_max = 0;
     *ret_options = (struct copy_options){
         .is_dry_run = cli_value(cli, "dry-run") != NULL,
         .is_sidecar = cli_value(cli, "sidecar") != NULL,
         .preserves = cli_value(cli, "preserve") != NULL,
         .deletes = cli_value(cli, "delete") != NULL,
-        .removals_max = UINT64_MAX,
     };
     for (int i = 0; i < cli->operand_count; i++)
         if (cli->operands[i][0] == '\0')
             return cli_error(
                 cli, CLI_USAGE,
                 "a name is empty (is a variable not set?); the current directory is \".\"");
-    if (most != NULL && !ret_options->deletes)
-        return cli_error(cli, CLI_USAGE, "--max-delete limits --delete, which was not given");
-    if (most != NULL && !cli_parse_u64(most, UINT64_MAX, &ret_options->removals_max))
-        return cli_error(cli, CLI_USAGE, "--max-delete %s: not a number", most);
-    return parse_rules(cli, &ret_options->filter);
+    enum cli_exit exit = deletions_parse(cli, &removals_max);
+    return exit != CLI_OK ? exit : parse_rules(cli, &ret_options->filter);
 }
 
 void copy_options_release(struct copy_options *options)

@@ -31,7 +31,6 @@ struct copy_options {
     bool preserves;
     bool keeps_existing; /* --if-none-match */
     bool deletes;
-    uint64_t removals_max;
     struct filter filter;
 };
 

@@ -57,7 +57,7 @@ static void on_put(void *context, const struct catena_result *result)
     if (result->status == CATENA_OK)
         copy_done(copy, job->length);
     else if (result->status == CATENA_CONDITION_FAILED && copy->options->keeps_existing)
-        copy_count(copy, &copy->skipped);
+        copy->skipped++;
     else
         copy_status_failed(copy, result->status, result->error_text, "store", job->key);
     job_finish(job);
@@ -82,10 +82,9 @@ static void start_put(struct copy *copy, struct job *job)
     for (;;) {
         status = catena_put_async(copy->cli->client, copy->name->bucket, job->key, strlen(job->key),
                                   job->bytes, job->length, &op, on_put, job);
-        if (status != CATENA_BUSY || !copy_goes_on(copy))
+        if (status != CATENA_BUSY || !pool_goes_on(&copy->pool))
             break;
-        pool_wait(&copy->pool);
-        copy_pump(copy);
+        (void)pool_wait(&copy->pool);
     }
     if (status == CATENA_OK)
         return;
@@ -114,7 +113,7 @@ static bool read_small(struct upload *upload, size_t size, struct job *job)
 static bool send_small(struct copy *copy, struct upload *upload)
 {
     size_t size = upload->fd < 0 ? strlen(upload->target) : (size_t)upload->status.st_size;
-    if (!copy_enter(copy, size))
+    if (!pool_enter(&copy->pool, size))
         return true;
     struct job *job = cli_alloc(sizeof *job);
     *job = (struct job){.copy = copy, .key = cli_format("%s", upload->key), .pooled = size};
@@ -159,7 +158,7 @@ static void send_upload(struct copy *copy, struct upload *upload)
     if (copy_only_tells(copy, "store", copy->name->bucket, upload->key))
         return;
     if (upload->is_unpreserved)
-        copy_remark(copy, upload_unpreserved_remark(upload->path));
+        pool_say(&copy->pool, CLI_OK, upload_unpreserved_remark(upload->path));
     if (!is_small || !send_small(copy, upload))
         send_stream(copy, upload);
 }
@@ -189,9 +188,9 @@ static void run_change(void *context)
     struct tree *tree = change->tree;
     struct copy *copy = tree->copy;
     bool is_settled = true;
-    if (copy_goes_on(copy) && S_ISDIR(change->status.st_mode))
+    if (pool_goes_on(&copy->pool) && S_ISDIR(change->status.st_mode))
         copy_store_marker(copy, change->key, &change->status);
-    else if (copy_goes_on(copy))
+    else if (pool_goes_on(&copy->pool))
         is_settled = copy_update_attributes(copy, change->key, &change->status, change->version);
     if (is_settled) {
         change_free(change);
@@ -201,7 +200,6 @@ static void run_change(void *context)
         tree->to_store = change;
         (void)pthread_mutex_unlock(&tree->mutex);
     }
-    pool_leave(&copy->pool, 0);
 }
 
 /* object NULL: there is none, as far as is known. */
@@ -210,7 +208,7 @@ static void start_change(struct tree *tree, const char *path, const char *key,
 {
     struct copy *copy = tree->copy;
     if (copy_only_tells(copy, object != NULL ? "update" : "store", copy->name->bucket, key) ||
-        !copy_enter(copy, 0))
+        !pool_enter(&copy->pool, 0))
         return;
     struct change *change = cli_alloc(sizeof *change);
     *change = (struct change){
@@ -220,7 +218,7 @@ static void start_change(struct tree *tree, const char *path, const char *key,
         .status = *status,
         .version = object != NULL ? object->version : (struct catena_version){0},
     };
-    workers_add(&copy->workers, run_change, change);
+    pool_run(&copy->pool, 0, run_change, change);
 }
 
 static bool lacks_attributes(const struct copy *copy, const struct sync_entry *object,
@@ -278,11 +276,11 @@ static void send_if_different(struct tree *tree, const char *path, struct upload
     if (is_same && is_same_type && lacks_attributes(copy, object, &upload->status))
         start_change(tree, path, upload->key, &upload->status, object);
     else if (is_same && is_same_type)
-        copy_count(copy, &copy->unchanged);
+        copy->unchanged++;
     else if (!upload_describe(upload, copy->cli, &copy->keep, &error))
         copy_failed(copy, CLI_FAILED, error);
     else if (is_same && type == type_to_store(upload))
-        copy_count(copy, &copy->unchanged);
+        copy->unchanged++;
     else if (object != NULL && object->content.is_sealed &&
              !meta_is_sealed(slice_of(upload->meta, upload->meta_length)))
         refuse_decryption(copy, object);
@@ -317,7 +315,7 @@ static void send_file(struct tree *tree, const struct local_entry *file, bool ma
     else
         send_if_different(tree, file->path, &upload, may_stay);
     upload_close(&upload);
-    copy_pump(copy);
+    pool_pump(&copy->pool);
     free(whole);
     free(key);
 }
@@ -364,7 +362,7 @@ static void skip_sidecar(struct copy *copy, const struct local_entry *sidecar)
 static bool goes_on(void *context)
 {
     const struct tree *tree = context;
-    return copy_goes_on(tree->copy);
+    return pool_goes_on(&tree->copy->pool);
 }
 
 /* Tells the table that the source has this path. is_copied false: it is not gone either. */
@@ -414,7 +412,7 @@ static bool may_leave_target(struct copy *copy)
     if (copy->options->is_sync)
         copy_failed(copy, CLI_FAILED, text);
     else
-        copy_remark(copy, text);
+        pool_say(&copy->pool, CLI_OK, text);
     return !copy->options->is_sync;
 }
 
@@ -517,7 +515,7 @@ static void send_tree(struct tree *tree)
     while (tree->to_store != NULL) {
         struct change *change = tree->to_store;
         tree->to_store = change->next;
-        if (copy_goes_on(tree->copy))
+        if (pool_goes_on(&tree->copy->pool))
             store_after_all(tree, change->path);
         change_free(change);
     }

@@ -122,7 +122,7 @@ void sync_keep(struct sync *sync, const char *name)
     free(below);
 }
 
-enum sync_verdict sync_judge(const struct sync *sync, uint64_t removals_max, uint64_t *ret_count)
+bool sync_may_remove(const struct sync *sync, uint64_t *ret_count)
 {
     bool loses_files = false;
     *ret_count = 0;
@@ -132,7 +132,5 @@ enum sync_verdict sync_judge(const struct sync *sync, uint64_t removals_max, uin
         ++*ret_count;
         loses_files |= !sync_is_directory(sync->entries[i].name);
     }
-    if (loses_files && !sync->has_match)
-        return SYNC_NO_MATCH;
-    return *ret_count > removals_max ? SYNC_TOO_MANY : SYNC_ALLOWED;
+    return !loses_files || sync->has_match;
 }

@@ -44,13 +44,9 @@ struct sync_entry *sync_want(struct sync *sync, const char *name);
  * unreadable one. The name and all below it stay, but are no sign that the source is complete. */
 void sync_keep(struct sync *sync, const char *name);
 
-enum sync_verdict {
-    SYNC_ALLOWED,
-    SYNC_NO_MATCH, /* files would go, and the source has none of the target's files */
-    SYNC_TOO_MANY,
-};
-/* Whether what does not stay may be removed. *ret_count: how much that is, with directories. */
-enum sync_verdict sync_judge(const struct sync *sync, uint64_t removals_max, uint64_t *ret_count);
+/* Whether what does not stay may be removed: not if files would go and the source has none of the
+ * target's files. *ret_count: how much that is, with directories. */
+bool sync_may_remove(const struct sync *sync, uint64_t *ret_count);
 
 bool sync_is_directory(const char *name);
 /* Whether an upload could make an object of that size whose key ends with `path`. */

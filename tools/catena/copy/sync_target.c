@@ -2,11 +2,11 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
+#include "tools/catena/common/deletions.h"
 #include "tools/catena/common/update.h"
 #include "tools/catena/common/walk.h"
 #include "tools/catena/copy/local_tree.h"
@@ -73,7 +73,7 @@ static struct catena_version version_of(const struct stat *status)
 static bool goes_on(void *context)
 {
     const struct listing *listing = context;
-    return copy_goes_on(listing->copy);
+    return pool_goes_on(&listing->copy->pool);
 }
 
 static local_findings add_file(void *context, const struct local_entry *file)
@@ -144,23 +144,13 @@ enum cli_exit sync_check_removals(const struct copy *copy, const struct sync *sy
     uint64_t count = 0;
     if (interrupt_seen())
         return interrupted(copy);
-    switch (sync_judge(sync, copy->options->removals_max, &count)) {
-    case SYNC_NO_MATCH:
+    if (!sync_may_remove(sync, &count))
         return cli_error(copy->cli, CLI_FAILED,
                          "%s has none of the files below %s (is something not mounted, or a name "
                          "mistyped?): nothing was removed or copied; if they are all to go, remove "
                          "them with rm -r first",
                          from, to);
-    case SYNC_TOO_MANY:
-        return cli_error(
-            copy->cli, CLI_FAILED,
-            "--delete would remove %" PRIu64 " below %s, and --max-delete is %" PRIu64
-            ": nothing was removed or copied; --dry-run without --max-delete lists them",
-            count, to, copy->options->removals_max);
-    case SYNC_ALLOWED:
-        break;
-    }
-    return CLI_OK;
+    return deletions_check(copy->cli, count, sync->count, to, "nothing was removed or copied");
 }
 
 /* ---- removing objects ---- */
@@ -181,18 +171,18 @@ static void remove_object(void *context)
     unchanged.condition = CATENA_IF_VERSION;
     unchanged.version = removal->entry->version;
     unchanged.protection = NULL; /* --retain is for what is stored */
-    if (copy_goes_on(copy)) {
+    if (pool_goes_on(&copy->pool)) {
         enum catena_status status =
             catena_delete(copy->cli->client, bucket, key, strlen(key), &unchanged, NULL);
         if (status == CATENA_CONDITION_FAILED)
-            copy_remark(copy, cli_format("%s/%s was changed meanwhile and stays", bucket, key));
+            pool_say(&copy->pool, CLI_OK,
+                     cli_format("%s/%s was changed meanwhile and stays", bucket, key));
         else if (status != CATENA_OK && status != CATENA_NO_KEY)
             copy_status_failed(copy, status, catena_error_text(), "remove", key);
         else
-            copy_count(copy, &copy->removed);
+            copy->removed++;
     }
     free(removal);
-    pool_leave(&copy->pool, 0);
 }
 
 void sync_remove_objects(struct copy *copy, struct sync *sync)
@@ -203,11 +193,11 @@ void sync_remove_objects(struct copy *copy, struct sync *sync)
         const struct sync_entry *entry = &sync->entries[i];
         if (entry->stays || copy_only_tells(copy, "remove", copy->name->bucket, entry->name))
             continue;
-        if (!copy_enter(copy, 0))
+        if (!pool_enter(&copy->pool, 0))
             break;
         struct removal *removal = cli_alloc(sizeof *removal);
         *removal = (struct removal){.copy = copy, .entry = entry};
-        workers_add(&copy->workers, remove_object, removal);
+        pool_run(&copy->pool, 0, remove_object, removal);
     }
     (void)copy_drain(copy);
 }
@@ -246,10 +236,10 @@ static void remove_file(struct copy *copy, int top, struct sync_entry *entry)
     }
     int why = unlink_unchanged(top, entry);
     if (why == 0)
-        copy_count(copy, &copy->removed);
+        copy->removed++;
     else if (why == ENOTEMPTY)
-        copy_remark(copy, cli_format("%s/%s was changed meanwhile and stays", copy->directory,
-                                     entry->name));
+        pool_say(&copy->pool, CLI_OK,
+                 cli_format("%s/%s was changed meanwhile and stays", copy->directory, entry->name));
     else if (why != ENOENT)
         copy_local_failed(copy, "remove", entry->name, why);
 }
@@ -267,7 +257,7 @@ static void remove_range(struct copy *copy, struct sync *sync, int top, size_t f
             (void)close(fd);
         }
     }
-    for (size_t i = end; i > first && copy_goes_on(copy); i--)
+    for (size_t i = end; i > first && pool_goes_on(&copy->pool); i--)
         if (!sync->entries[i - 1].stays && !sync->entries[i - 1].is_gone)
             remove_file(copy, top, &sync->entries[i - 1]);
 }

@@ -8,9 +8,9 @@
 
 #include "base/hash.h"
 #include "base/text.h"
+#include "tools/catena/common/pool.h"
 #include "tools/catena/copy/download.h"
 #include "tools/catena/copy/sync.h"
-#include "tools/catena/copy/workers.h"
 #include "tools/catena/salvage/plaintext.h"
 #include "tools/shared/mount_keys.h"
 
@@ -164,16 +164,13 @@ static void finish(void *context)
 
 void export_flush(struct export *export)
 {
-    struct workers workers;
-    bool has_workers = export->batch_count > 1 && workers_start(&workers);
-    for (size_t i = 0; i < export->batch_count; i++) {
-        if (has_workers)
-            workers_add(&workers, finish, export->batch[i]);
-        else
-            finish(export->batch[i]);
-    }
-    if (has_workers)
-        workers_stop(&workers);
+    struct pool pool;
+    unsigned threads =
+        export->batch_count < POOL_THREADS ? (unsigned)export->batch_count : POOL_THREADS;
+    pool_open(&pool, &(struct pool_setup){.cli = export->report->cli, .threads = threads});
+    for (size_t i = 0; i < export->batch_count; i++)
+        pool_add(&pool, finish, export->batch[i]);
+    pool_close(&pool);
     for (size_t i = 0; i < export->batch_count; i++) {
         struct export_file *file = export->batch[i];
         if (file->error == NULL)

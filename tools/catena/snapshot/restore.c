@@ -18,8 +18,6 @@
 #include "tools/catena/snapshot/compare.h"
 #include "tools/catena/snapshot/operations.h"
 
-enum { POLL_MS = 100 };
-
 struct restore {
     const struct snapshot_request *request;
     struct comparison comparison;
@@ -89,7 +87,7 @@ static void report_failure(const struct job *job, struct mirror_result result)
                      cli_format("skipped %s: it changed during the restore", text_cstr(&name)));
     if (result.exit == CLI_NOT_FOUND ||
         result.exit == CLI_UNKNOWN) /* the next key would fail too */
-        copy_stop(copy);
+        pool_stop(&copy->pool);
     text_release(&name);
     free(result.why);
 }
@@ -132,14 +130,14 @@ static void restore_key(const struct job *job)
     if (status != CATENA_OK) {
         report_failure(job, mirror_result_of(status, "comparison"));
     } else if (is_same) {
-        copy_count(copy, &copy->unchanged);
+        copy->unchanged++;
     } else if (!copy_only_tells(copy, is_deletion ? "remove" : "restore",
                                 restore->request->live.bucket, job->key)) {
         struct mirror_result result = write_key(job, &bytes);
         if (result.outcome != MIRROR_DONE)
             report_failure(job, result);
         else if (is_deletion)
-            copy_count(copy, &copy->removed);
+            copy->removed++;
         else
             copy_done(copy, bytes);
     }
@@ -149,10 +147,9 @@ static void run_job(void *context)
 {
     struct job *job = context;
     struct copy *copy = &job->restore->copy;
-    if (copy_goes_on(copy))
+    if (pool_goes_on(&copy->pool))
         restore_key(job);
     free(job);
-    pool_leave(&copy->pool, 0);
 }
 
 /* ---- the two passes ---- */
@@ -160,7 +157,7 @@ static void run_job(void *context)
 static bool start_job(struct restore *restore, enum compare_result difference,
                       const struct catena_list_item *item)
 {
-    if (!copy_enter(&restore->copy, 0))
+    if (!pool_enter(&restore->copy.pool, 0))
         return false;
     struct job *job = cli_alloc(sizeof *job + item->key_length + 1);
     *job =
@@ -168,7 +165,7 @@ static bool start_job(struct restore *restore, enum compare_result difference,
     if (difference != COMPARE_REMOVED)
         job->version = item->version;
     memcpy(job->key, item->key, item->key_length + 1);
-    workers_add(&restore->copy.workers, run_job, job);
+    pool_run(&restore->copy.pool, 0, run_job, job);
     return true;
 }
 
@@ -183,7 +180,7 @@ static bool copy_if_different(void *context, enum compare_result result,
 {
     struct restore *restore = context;
     if (result == COMPARE_SAME)
-        copy_count(&restore->copy, &restore->copy.unchanged);
+        restore->copy.unchanged++;
     return result == COMPARE_SAME || result == COMPARE_ADDED || start_job(restore, result, item);
 }
 
@@ -194,12 +191,10 @@ static void run_pass(struct restore *restore, compare_visit visit)
     if (status != CATENA_OK && status != CATENA_CANCELLED) {
         copy_failed(copy, cli_exit_of(status),
                     cli_format("cannot compare: %s", catena_error_text()));
-        copy_stop(copy);
+        pool_stop(&copy->pool);
     }
-    for (bool is_idle = false; !is_idle; copy_pump(copy)) {
+    while (pool_wait(&copy->pool))
         restore->is_stopping = interrupt_seen();
-        is_idle = pool_is_empty(&copy->pool, POLL_MS);
-    }
 }
 
 /* ---- before and after ---- */
@@ -322,14 +317,14 @@ static void print_summary(const struct restore *restore)
 {
     const struct copy *copy = &restore->copy;
     bool is_dry_run = copy->options->is_dry_run;
-    uint64_t restored = is_dry_run ? copy->to_copy : copy->files;
+    uint64_t restored = is_dry_run ? copy->to_copy : copy->pool.files;
     uint64_t removed = is_dry_run ? copy->to_remove : copy->removed;
     char amount[SHOW_SIZE];
     if (copy->cli->is_json) {
         struct json json;
         (is_dry_run ? json_begin_line : json_begin)(&json, stdout);
         json_number(&json, "restored", restored);
-        json_number(&json, "bytes", copy->bytes);
+        json_number(&json, "bytes", copy->pool.bytes);
         json_number(&json, "removed", removed);
         json_number(&json, "unchanged", copy->unchanged);
         json_number(&json, "skipped", copy->skipped);
@@ -352,7 +347,7 @@ static void print_summary(const struct restore *restore)
                      restored, removed, copy->unchanged);
     } else {
         (void)printf("%" PRIu64 " restored (%s), %" PRIu64 " removed, %" PRIu64 " unchanged\n",
-                     restored, show_bytes(copy->bytes, amount), removed, copy->unchanged);
+                     restored, show_bytes(copy->pool.bytes, amount), removed, copy->unchanged);
         if (restore->undo.id != 0)
             (void)printf("the previous state is in %s@%s; catena snapshot rm frees its space\n",
                          restore->request->live.bucket, restore->undo.name);
@@ -404,10 +399,10 @@ static enum cli_exit run(struct restore *restore, const struct copy_options *opt
     /* Deletions come first, because under a quota the copies may need the space. */
     if (cli_value(cli, "keep-new") == NULL)
         run_pass(restore, delete_if_new);
-    if (copy_goes_on(&restore->copy))
+    if (pool_goes_on(&restore->copy.pool))
         run_pass(restore, copy_if_different);
     report_lost(restore);
-    copy_end(&restore->copy);
+    pool_close(&restore->copy.pool);
     delete_unused_undo(restore);
     return report(restore);
 }
