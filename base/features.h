@@ -186,6 +186,9 @@
 /* Heads refuse data keys that are wrapped by blocked encryption keys alone (R175). */
 #define FEATURES_BLOCKED_KEYS 10u
 
+/* A restore takes over the value of a kept record, and kept records have marks (R177, R179). */
+#define FEATURES_TAKEOVER 10u
+
 /* What this build can do. */
 #define FEATURES_KNOWN 10u
 

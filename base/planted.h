@@ -320,6 +320,18 @@
     X(R92_SHARED_CHUNKS_RELEASED, "R92", "chain", "a kept record releases chunks that it does not own") \
     X(R92_GARBAGE_NOT_FLAGGED, "R92", "chain", "a new head does not finish a collection") \
     X(R92_DROPPED_BEFORE_STORED, "R92", "chain", "a kept record is dropped in the batch that writes it") \
+    X(R177_OWNER_STAYS, "R177", "chain", "a kept record still owns the chunks that a restore has taken over") \
+    X(R177_BIRTH_FORGOTTEN, "R177", "chain", "a restored value forgets that snapshots share its chunks") \
+    X(R177_TAKEN_TWICE, "R177", "chain", "a head decides a restore by records that its entries are about to change") \
+    X(R177_GROWN_TAKEN, "R177", "chain", "a restore takes over the beginning of a value that has grown since") \
+    X(R177_APPLIED_BEFORE_STORED, "R177", "chain", "an entry reads a kept record that an earlier one is still changing") \
+    X(R177_SUM_UNCHANGED, "R177", "chain", "a repair cannot tell that a kept record has given its chunks away") \
+    X(R177_FORMER_OWNER_RELEASES, "R177", "chain", "after a chain restart, an outdated kept record releases live chunks") \
+    X(R178_RELEASE_STAYS, "R178", "chain", "a joiner purges chunks that a later restore takes over") \
+    X(R178_PURGED_EARLY, "R178", "chain", "a joiner purges before it has applied the entries that its records show") \
+    X(R178_CHILD_LACKS_CHUNKS, "R178", "chain", "a split misses chunks that a restore moves behind its cursor") \
+    X(R178_NOT_QUEUED, "R178", "chain", "a coding pass misses chunks that a restore moves behind its cursor") \
+    X(R179_EPHEMERAL_RESTORED, "R179", "chain", "a restore makes an ephemeral object permanent") \
     X(R93_RELEASED_EARLY, "R93", "master", "a hold ends when the first chain has its cut") \
     X(R93_OLD_REPORT, "R93", "master", "a cut report from before the chain's configuration counts") \
     X(R94_LOCKED_DELETED, "R94", "master", "a locked snapshot can be deleted") \

@@ -47,6 +47,7 @@ enum wire_put_step {
     WIRE_PUT_APPEND,   /* the payload, or the chunks of an upload, go behind the object's bytes;
                           `size` and `checksum` are the record's (R58) */
     WIRE_PUT_REWRAP,   /* `meta` is a new wrap of the data key of the version `multi` (R74) */
+    WIRE_PUT_RESTORE,  /* what the snapshot `multi.low` shows of the key, by reference (R177) */
 };
 
 /* The latest time of an imported version: the end of the year 9999, as in dates of HTTP and S3. */

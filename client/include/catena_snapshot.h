@@ -68,6 +68,19 @@ CATENA_API enum catena_status catena_snapshot_lock(struct catena_client *client,
 CATENA_API enum catena_status catena_snapshot_pin(struct catena_client *client, const char *bucket,
                                                   char ret_pinned[CATENA_SNAPSHOT_PINNED_SIZE]);
 
+/* Puts the object that the snapshot `snapshot_id` has under this key back into its bucket, with
+ * its metadata and parts, without copying its data. It is a put in every other respect, and takes
+ * the options of one, except metadata and imports. It needs no room in a quota of bytes. The data
+ * is not read, so it is not verified.
+ * CATENA_UNSUPPORTED: nothing was changed, and the object has to be copied: the bucket still has
+ * its data, it was appended to since, it is damaged, or the feature level is below 10.
+ * CATENA_NO_KEY: the snapshot has no such object, or an ephemeral one whose lock has ended. */
+CATENA_API enum catena_status catena_snapshot_restore(struct catena_client *client,
+                                                      const char *bucket, const void *key,
+                                                      size_t key_length, uint64_t snapshot_id,
+                                                      const struct catena_op_options *options,
+                                                      struct catena_info *ret_info);
+
 enum { CATENA_KEY_RANGE_BYTES = 1024 }; /* the longest key */
 
 /* The keys from `from` on and below `to`, in byte order. A bound of length 0 is no bound. */

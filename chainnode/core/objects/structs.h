@@ -27,6 +27,7 @@ struct cn_object_state {
     uint8_t kind;       /* CN_VERSION_*; 0: in a bucket without versions */
     struct origin made; /* kind not 0: by this entry */
     uint8_t protection; /* WIRE_PROTECT_* (R54) */
+    uint8_t marks;      /* CN_KEPT_* */
     uint64_t retain_ms;
     struct origin born;     /* as in struct cn_value */
     struct slice meta;      /* in the entry that it was read from, or in `row` */

@@ -2,6 +2,7 @@
 #ifndef CATENA_CHAINNODE_CORE_SPLIT_STRUCTS_H
 #define CATENA_CHAINNODE_CORE_SPLIT_STRUCTS_H
 
+#include "base/list.h"
 #include "chainnode/core/types/cn_rows.h"
 
 struct cn_chain;
@@ -16,6 +17,7 @@ struct cn_twin {
     bool has_value;          /* chunks of the row at the cursor are being copied: */
     uint32_t value;          /* of so many uploads that it names all are there, */
     struct cn_key chunk;     /* and of the next one those before this key */
+    struct list_node taken;  /* uploads that restores have moved behind the cursor (R178) */
     struct content_sum seen; /* of all rows of the chain that were passed, the lower half's too */
     bool is_following;       /* the entry that is written is one of the upper half */
     bool is_whole;

@@ -66,6 +66,7 @@ struct cn_object_row {
     uint64_t retain_ms;
     struct slice source_id; /* empty unless it was imported (R73) */
     struct origin born;     /* as in struct cn_value */
+    uint8_t marks;          /* CN_KEPT_* */
 };
 
 /* Rows of buckets with versions (D47). The bucket's own row of a key shows its newest version, as
@@ -76,6 +77,13 @@ enum {
     CN_VERSION_NULL = 2u,   /* it has no id */
     CN_VERSION_MARKER = 4u, /* a delete marker */
     CN_VERSION_SHOWN = 8u,  /* of the bucket's own row, or a kept one: another row has its chunks */
+};
+
+/* Marks of kept records. They are stored in the byte of the kind. */
+enum {
+    CN_KEPT_GIVEN = 16u,     /* it was the owner, until a restore took its value over (R177) */
+    CN_KEPT_EPHEMERAL = 32u, /* its object had to end with a lock (R179) */
+    CN_KEPT_MARKS = CN_KEPT_GIVEN | CN_KEPT_EPHEMERAL,
 };
 
 /* The key of a row of the family OBJECTS. */

@@ -48,10 +48,17 @@ struct cn_append {
     uint64_t spill_checksum;   /* of all of `spill` */
 };
 
+/* Names a kept record among those of the update's key. */
+struct cn_kept_name {
+    struct origin id;    /* of the version whose record it was; none: it was the key's record */
+    struct origin ended; /* the update that ended it */
+};
+
 /* PUT: the key shows `value` from now on. A value with parts ends its multipart upload. */
 struct cn_put_body {
     struct cn_value value;
-    struct cn_append append; /* all zero unless the put is an append */
+    struct cn_append append;   /* all zero unless the put is an append */
+    struct cn_kept_name taken; /* all zero unless it takes over the value of this record (R177) */
 };
 
 /* DELETE has no body: the key shows nothing from now on. With a version id it makes a delete
@@ -119,8 +126,9 @@ struct cn_amend_body {
 
 /* DROP_KEPT: a kept record of the key is deleted, with the chunks that it owns (R92). */
 struct cn_drop_kept_body {
-    struct origin id;    /* of the version whose record it was; none: it was the key's record */
-    struct origin ended; /* the update that ended it */
+    struct origin id; /* these two are as in struct cn_kept_name */
+    struct origin ended;
+    bool spares_chunks; /* a later record owns them too, after a chain restart (R177) */
 };
 
 /* DECODED: the entry's payload replaces the stub of a coded chunk (R102). It has the body of a
@@ -202,7 +210,8 @@ struct cn_update {
     bool bypasses_governance; /* a retention in governance mode does not bind it (R54) */
 
     struct cn_feed_step feed;
-    struct origin cut; /* records that it ends are kept if they are older than this (R89) */
+    struct origin cut;   /* records that it ends are kept if they are older than this (R89) */
+    bool ends_ephemeral; /* those records are marked as ephemeral (R179) */
 
     union {
         struct cn_put_body put;
@@ -306,6 +315,12 @@ bool cn_update_is_intact(const struct cn_update *update, struct slice payload);
 static inline bool cn_update_has_version(const struct cn_update *update)
 {
     return !origin_is_none(update->version_id);
+}
+
+/* Whether the update is a restore by reference (R177). */
+static inline bool cn_update_takes_over(const struct cn_update *update)
+{
+    return update->kind == WIRE_ENTRY_PUT && !origin_is_none(update->put.taken.ended);
 }
 
 /* Whether the update makes a delete marker. */

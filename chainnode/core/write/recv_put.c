@@ -84,6 +84,7 @@ enum err cn_put_check_shape(const struct wire_put *put, struct slice payload)
     case WIRE_PUT_AMEND:
     case WIRE_PUT_PROTECT:
     case WIRE_PUT_REWRAP:
+    case WIRE_PUT_RESTORE:
         return has_chunks || put->part != 0 || payload.length != 0 ? ERR_INVALID : ERR_OK;
     case WIRE_PUT_APPEND:
         return put->part != 0 || put->size == 0 ? ERR_INVALID : check_value(put, payload.length);
@@ -155,6 +156,8 @@ static enum err decide(struct cn_core *core, const struct cn_chain *chain,
     case WIRE_PUT_APPEND:
         err = decide_value(core, chain, admission, newest);
         return err == ERR_OK ? cn_decide_append(core, chain, admission, newest, ret_manifest) : err;
+    case WIRE_PUT_RESTORE:
+        break;
     }
     IMPOSSIBLE("the shape was checked");
 }

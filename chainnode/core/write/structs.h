@@ -32,6 +32,7 @@ struct cn_admission {
     uint32_t shared_bytes;              /* as in struct cn_entry */
     struct cn_amount adds;
     struct cn_amount earlier_adds; /* what earlier parts of its transaction add to the bucket */
+    uint64_t taken_bytes;          /* of the kept record whose value it takes over (R177) */
     uint8_t new_version;    /* WIRE_VERSION_*; 0, or the entry makes one that gets its id from it */
     uint8_t change;         /* enum wire_change_kind: what watchers are told if it succeeds */
     uint8_t cause;          /* enum wire_change_cause: recorded with that change */

@@ -18,7 +18,7 @@ static enum err check_put(const struct cl_submit *in, const char **ret_why)
     if (in->step >= WIRE_PUT_OPEN && in->step <= WIRE_PUT_COMPLETE && id128_is_none(in->multi))
         return refuse(ret_why, ERR_INVALID, "the multipart upload has no id");
     if (in->protection != 0 && in->step != WIRE_PUT_VALUE && in->step != WIRE_PUT_COMPLETE &&
-        in->step != WIRE_PUT_PROTECT)
+        in->step != WIRE_PUT_PROTECT && in->step != WIRE_PUT_RESTORE)
         return refuse(ret_why, ERR_INVALID,
                       "only a put or the completion of an upload takes a retention or legal hold");
     if (in->source_id.length > 0 && in->step != WIRE_PUT_VALUE && in->step != WIRE_PUT_COMPLETE)
@@ -51,6 +51,7 @@ static enum err check_put(const struct cl_submit *in, const char **ret_why)
     case WIRE_PUT_RESTAMP:
     case WIRE_PUT_PROTECT:
     case WIRE_PUT_REWRAP:
+    case WIRE_PUT_RESTORE:
         return ERR_OK;
     case WIRE_PUT_AMEND:
         break; /* a RESTAMP with an id becomes one */
@@ -194,6 +195,8 @@ uint32_t submit_features(const struct cl_submit *in)
     uint32_t admin_op = in->kind == CL_OP_ADMIN ? in->admin_op : 0;
     if (in->kind >= CL_OP_TRANSACTION || in->want_absence)
         return FEATURES_TRANSACTIONS;
+    if (is_put && in->step == WIRE_PUT_RESTORE)
+        return FEATURES_TAKEOVER;
     if (in->source_id.length > 0)
         return FEATURES_IMPORT;
     if (is_put && in->step == WIRE_PUT_REWRAP)

@@ -152,6 +152,7 @@ enum err fake_step(struct fake_cluster *c, const struct wire_message *in)
     case WIRE_PUT_REWRAP:
     case WIRE_PUT_APPEND:
     case WIRE_PUT_AMEND:
+    case WIRE_PUT_RESTORE:
         break;
     }
     return ERR_INVALID;
