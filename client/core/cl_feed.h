@@ -58,9 +58,12 @@ struct cl_news {
  * afterwards. */
 bool cl_feed_take(struct cl_feed *feed, struct cl_news *ret_news);
 
-/* From now on the feed is not current until a later probe of each chain has found its end. */
-void cl_feed_doubt(struct cl_feed *feed);
+/* From now on the feed is not current until a later probe of each chain has found its end. Returns
+ * the round that begins. */
+uint64_t cl_feed_doubt(struct cl_feed *feed);
 bool cl_feed_is_current(const struct cl_feed *feed);
+/* Whether the end of each chain was found in that round or a later one. */
+bool cl_feed_was_current(const struct cl_feed *feed, uint64_t round);
 /* Behind all that was taken. Valid until the next call. */
 const struct cl_position *cl_feed_position(const struct cl_feed *feed);
 

@@ -193,8 +193,8 @@ static struct cl_news deliver(struct cl_feed *feed, const struct cl_poll *poll)
     for (uint32_t i = 0; i < changed->cursors_count; i++) {
         uint32_t chain = changed->cursors[i].chain;
         feed->position.next[chain] = changed->cursors[i].next;
-        if (poll->round == feed->round && !changed->truncated)
-            feed->chains[chain].current_round = feed->round;
+        if (poll->round > feed->chains[chain].current_round && !changed->truncated)
+            feed->chains[chain].current_round = poll->round;
     }
     return (struct cl_news){
         .text = "", .items = changed->items, .items_count = changed->items_count};
@@ -213,17 +213,22 @@ bool cl_feed_take(struct cl_feed *feed, struct cl_news *ret_news)
     return true;
 }
 
-void cl_feed_doubt(struct cl_feed *feed)
+uint64_t cl_feed_doubt(struct cl_feed *feed)
 {
-    feed->round++;
+    return ++feed->round;
+}
+
+bool cl_feed_was_current(const struct cl_feed *feed, uint64_t round)
+{
+    for (uint32_t chain = 0; chain < feed->position.chain_count; chain++)
+        if (feed->chains[chain].current_round < round)
+            return false;
+    return feed->position.chain_count > 0;
 }
 
 bool cl_feed_is_current(const struct cl_feed *feed)
 {
-    for (uint32_t chain = 0; chain < feed->position.chain_count; chain++)
-        if (feed->chains[chain].current_round != feed->round)
-            return false;
-    return feed->position.chain_count > 0;
+    return cl_feed_was_current(feed, feed->round);
 }
 
 const struct cl_position *cl_feed_position(const struct cl_feed *feed)

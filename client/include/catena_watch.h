@@ -78,6 +78,12 @@ catena_watch_details(const struct catena_watch *watch, size_t index);
 /* Behind all that was told: one word of printable ASCII, freed with free(). Who stores it after
  * acting on the changes misses none, and sees some again after a crash. */
 CATENA_API char *catena_watch_position(const struct catena_watch *watch);
+/* For a reader that must catch up although the writers never pause. After catena_watch_mark(), call
+ * catena_watch_next() with wait_ms 0 until catena_watch_is_past_mark(). By then it has told all
+ * changes that were acknowledged before the mark, and all writes of the transactions that had taken
+ * effect. Neither asks a server. */
+CATENA_API void catena_watch_mark(struct catena_watch *watch);
+CATENA_API bool catena_watch_is_past_mark(const struct catena_watch *watch);
 /* Before catena_close(), and not in a callback. NULL is allowed. */
 CATENA_API void catena_watch_close(struct catena_watch *watch);
 

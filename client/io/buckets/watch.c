@@ -40,6 +40,7 @@ struct catena_watch {
     size_t count;
     bool has_long_polls; /* for every chain */
     uint32_t poll_ms;    /* of the polls that are being made */
+    uint64_t mark_round;
     /* guarded by mutex, which is taken before client->mutex */
     pthread_mutex_t mutex;
     pthread_cond_t is_answered;
@@ -230,6 +231,17 @@ char *catena_watch_position(const struct catena_watch *watch)
     text_init(&text);
     cl_position_format(cl_feed_position(watch->feed), &text);
     return text.data;
+}
+
+void catena_watch_mark(struct catena_watch *watch)
+{
+    if (watch != NULL)
+        watch->mark_round = cl_feed_doubt(watch->feed);
+}
+
+bool catena_watch_is_past_mark(const struct catena_watch *watch)
+{
+    return watch != NULL && cl_feed_was_current(watch->feed, watch->mark_round);
 }
 
 void catena_watch_close(struct catena_watch *watch)

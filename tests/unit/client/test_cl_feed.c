@@ -97,6 +97,26 @@ START_TEST(each_tail_has_one_poll_and_the_position_moves_when_an_answer_is_taken
 }
 END_TEST
 
+START_TEST(a_round_is_passed_although_the_feed_is_never_current)
+{
+    begin(BENCH_CHAINS);
+    (void)ask(LONG_MS);
+    uint64_t round = cl_feed_doubt(feed);
+    for (uint32_t node = 1; node <= 3; node++)
+        answer(asked[node], 1, 1, false);
+    ck_assert_uint_eq(take_all(), 3);
+    ck_assert_uint_eq(ask(PROBE_MS), 3);
+    for (uint32_t node = 1; node <= 3; node++) {
+        ck_assert(!cl_feed_was_current(feed, round));
+        (void)cl_feed_doubt(feed);
+        answer(asked[node], 1, 1, false);
+        ck_assert_uint_eq(take_all(), 1);
+    }
+    ck_assert(cl_feed_was_current(feed, round) && !cl_feed_is_current(feed));
+    end();
+}
+END_TEST
+
 START_TEST(a_dead_tail_holds_no_other_up_and_its_chains_join_other_polls)
 {
     struct wire_member members[3];
@@ -248,6 +268,7 @@ int main(void)
         a_dead_tail_holds_no_other_up_and_its_chains_join_other_polls,
         a_half_begins_behind_what_was_delivered_of_the_whole,
         a_position_that_is_newer_than_the_map_waits_for_it,
+        a_round_is_passed_although_the_feed_is_never_current,
         what_a_poll_and_a_probe_both_bring_is_told_once,
         only_complete_answers_to_later_questions_end_a_doubt,
         answers_that_go_back_or_are_of_an_older_epoch_are_asked_again,
