@@ -53,7 +53,8 @@ enum {
     F(STRUCT, stripe, stripe)                                                                      \
     F(U8, slot, 0)                                                                                 \
     F(U32, offset, 0)                                                                              \
-    F(U32, length, 0) /* not 0: the blocks that cover these bytes are enough (R67) */
+    F(U32, length, 0)    /* not 0: the blocks that cover these bytes are enough (R67) */           \
+    F(U64, host_user, 0) /* as in chunk_get */
 
 /* The answer to a node. The payload is the whole fragment. */
 #define WIRE_FIELDS_fragment(F)                                                                    \

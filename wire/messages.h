@@ -349,14 +349,18 @@ static inline bool origin_is_none(struct origin a)
     F(BOOL, knows_stubs, 0)     /* the answer may be `coded` (R103) */                             \
     F(BOOL, wants_addresses, 0) /* with the addresses of the holders */
 
-/* Where a chunk's record lies (wire/chunk_blocks.h), and what to ask for otherwise. */
+/* Where the record of a chunk (wire/chunk_blocks.h) or of a fragment lies, and what to ask for
+ * otherwise. */
 #define WIRE_FIELDS_chunk_place(F)                                                                 \
     F(BYTES, file, BOUND_DIRECT_PATH_BYTES) /* empty: the payload is the chunk */                  \
     F(U64, offset, 0)                                                                              \
     F(U32, length, 0)                                                                              \
     F(U64, checksum, 0) /* of the row */                                                           \
     F(U32, chain, 0)                                                                               \
-    F(ID128, upload, 0)
+    F(ID128, upload, 0)                                                                            \
+    F(BOOL, is_fragment, 0)                                                                        \
+    F(STRUCT, stripe, stripe)                                                                      \
+    F(U8, slot, 0)
 
 #define WIRE_FIELDS_chunk(F)                                                                       \
     F(U64, request, 0)                                                                             \
