@@ -84,7 +84,14 @@ void families_make_space(const char *directory)
 {
     struct families families;
     families_layout(directory, 0, 0, &families);
-    kv_ballast_drop_if_short(families.path);
+    kv_ballast_halve_if_short(families.path);
+}
+
+void families_make_all_space(const char *directory)
+{
+    struct families families;
+    families_layout(directory, 0, 0, &families);
+    kv_ballast_remove(families.path);
 }
 
 enum err families_write_file(const char *directory, const char *path, struct slice contents)

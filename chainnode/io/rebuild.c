@@ -107,9 +107,11 @@ enum err rebuild_run(const struct rebuild_options *options, struct rebuild_resul
         bool is_probe = !is_ordered && !is_forced;
         recovery.order_count = is_ordered ? recovery.order_count : 0;
         recovery.may_refuse = is_ordered && !is_forced;
-        err = is_probe && options->cause != REBUILD_IF_STUCK
-                  ? ERR_NOT_FOUND
-                  : write_anew(&recovery, &families.options, is_probe);
+        err = ERR_NOT_FOUND;
+        if (!is_probe || options->cause == REBUILD_IF_STUCK) {
+            families_make_all_space(options->directory);
+            err = write_anew(&recovery, &families.options, is_probe);
+        }
         ret_result->has_failed = err != ERR_OK && !(is_probe && err == ERR_NOT_FOUND);
         ret_result->lacked_space = err == ERR_NO_SPACE;
         /* RocksDB would delete newer files, or the next start would drop all that is written. */

@@ -759,6 +759,8 @@ static int run_once(const struct node_settings *settings, int report_fd, uint32_
     daemon_stop_reload(&worker->stop, reload, node);
     int status = 0;
     enum err err = start(worker);
+    if (err == ERR_NO_SPACE)
+        families_make_all_space(settings->own.directory);
     if (err != ERR_OK) {
         (void)fprintf(stderr, "catena-node: %s%s\n", worker->text,
                       err == ERR_NO_SPACE ? "; free disk space or raise the quota" : "");

@@ -73,13 +73,13 @@ uint64_t kv_ballast_resize(const char *directory, uint64_t bytes)
     return kv_ballast_bytes(directory);
 }
 
-void kv_ballast_drop_if_short(const char *directory)
+void kv_ballast_halve_if_short(const char *directory)
 {
     uint64_t total_bytes = 0;
     uint64_t free_bytes = 0;
-    if (kv_space_get(directory, &total_bytes, &free_bytes) == ERR_OK &&
-        free_bytes < 2 * kv_ballast_bytes(directory))
-        kv_ballast_remove(directory);
+    uint64_t held_bytes = kv_ballast_bytes(directory);
+    if (kv_space_get(directory, &total_bytes, &free_bytes) == ERR_OK && free_bytes < 2 * held_bytes)
+        (void)kv_ballast_resize(directory, held_bytes / 2);
 }
 
 void kv_ballast_remove(const char *directory)

@@ -12,9 +12,9 @@ uint64_t kv_ballast_bytes(const char *directory);
  * system without fallocate. Shrinking needs no file descriptor, and may free more than was asked.
  */
 uint64_t kv_ballast_resize(const char *directory, uint64_t bytes);
-/* Before a process writes anything at its start, which takes space: removes the file if the disk
- * has less than twice its size free. */
-void kv_ballast_drop_if_short(const char *directory);
+/* Before a process writes anything at its start, which takes space: releases half of the file if
+ * the disk has less than twice its size free. Another program may take all that is released. */
+void kv_ballast_halve_if_short(const char *directory);
 void kv_ballast_remove(const char *directory);
 
 #endif

@@ -258,10 +258,12 @@ static void fit_ballast(struct kv_headroom *headroom)
     } else if (now_us >= headroom->shrink_at_us) {
         resize_ballast(headroom, wanted);
     } else if (held < wanted) {
-        uint64_t left_free = shared + (is_working ? needed : STEP_BYTES);
+        uint64_t available = less(free_bytes(headroom), is_working ? needed : STEP_BYTES);
+        /* The first headroom comes before the shared space, as above. */
+        available = larger(less(available, shared), smaller(available, less(needed, held)));
         uint64_t growth = smaller(larger(wanted - held, STEP_BYTES),
                                   is_working ? BUSY_GROWTH_BYTES_MAX : GROWTH_BYTES_MAX);
-        resize_ballast(headroom, held + smaller(growth, less(free_bytes(headroom), left_free)));
+        resize_ballast(headroom, held + smaller(growth, available));
     }
     publish(headroom);
 }

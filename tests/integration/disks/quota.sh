@@ -107,6 +107,11 @@ stop node-1
 begin
 until_true 60 "that the node serves" "$catena" stat full/0/aaa
 check_batches full
+if [ "$kind" != server ]; then
+    say "another program takes what the start has released"
+    take_last_byte
+    "$catena" rm -q -r full/1/ >/dev/null || die "rm after the start"
+fi
 
 say "another program takes the last byte; deletions work, and free space"
 rm -f "$disk/foreign"

@@ -116,7 +116,7 @@ static void reopen(void)
 {
     char text[300] = "";
     kv_store_close(store);
-    kv_ballast_drop_if_short(directory);
+    kv_ballast_halve_if_short(directory);
     ck_assert_msg(kv_store_open(&options, &store, text, sizeof text) == ERR_OK, "%s", text);
 }
 
@@ -248,6 +248,21 @@ START_TEST(a_program_that_takes_all_that_is_released_leaves_room_for_deletions)
         ck_assert(kv_headroom_claim(store->headroom, 0));
     }
     ck_assert_uint_gt(kv_ballast_bytes(directory), held / 3);
+}
+END_TEST
+
+START_TEST(a_restart_on_a_full_disk_leaves_room_for_deletions)
+{
+    store_mib(20);
+    while (kv_store_reserve_bytes(store) > MIB)
+        kv_store_tend(store);
+    leave_free(0);
+    reopen();
+    leave_free(0);
+    change(RECORDS, 20 * PER_MIB, 22 * PER_MIB, 1, true); /* more than the journal's files hold */
+    change(RECORDS, 0, 22 * PER_MIB, 1, false);
+    kv_store_reclaim(store);
+    ck_assert_uint_lt(table_bytes(), 10 * MIB);
 }
 END_TEST
 
@@ -443,6 +458,7 @@ int main(void)
     tcase_add_test(tcase, writes_wait_for_slow_compactions);
     tcase_add_test(tcase, the_ballast_carries_deletions_on_a_disk_without_a_free_byte);
     tcase_add_test(tcase, a_program_that_takes_all_that_is_released_leaves_room_for_deletions);
+    tcase_add_test(tcase, a_restart_on_a_full_disk_leaves_room_for_deletions);
     tcase_add_test(tcase, a_flush_that_does_not_fit_is_put_off);
     tcase_add_test(tcase, a_flush_claims_space_for_the_records_that_are_held_back);
     tcase_add_test(tcase, the_work_follows_what_was_deleted);
