@@ -162,7 +162,8 @@ def positive(text):
 
 def main():
     parser = argparse.ArgumentParser(prog="tools/bench/compare", description=__doc__.split(" Started")[0],
-                                     epilog="--aged compares S3 servers on aged stores instead: see --aged --help.")
+                                     epilog="--aged compares S3 servers on aged stores instead, and --shape compares "
+                                            "with MinIO on one or three hosts: see --aged --help and --help --shape.")
     parser.add_argument("--rounds", type=positive, default=5, help="default: 5")
     parser.add_argument("--seconds", type=positive, default=3, help="of each load in each round (default: 3)")
     parser.add_argument("--dir", default="build", help="where the servers have their data meanwhile: the disk that is "

@@ -114,8 +114,8 @@ class Table:
             except Failure as failure:
                 self.has_failed = True
                 print(f"FAILED: {column}: {failure}", file=sys.stderr)
-                if logs := list(Path(directory).glob("*.log")):
+                if logs := list(Path(directory).glob("*.log")) + list(Path(directory).glob("[0-9]/*.log")):
                     kept = tempfile.mkdtemp(prefix="bench-logs-", dir=self.directory)
                     for log in logs:
-                        shutil.move(log, kept)
+                        shutil.move(log, Path(kept, "-".join(log.relative_to(directory).parts)))
                     print(f"The servers' logs are in {kept}", file=sys.stderr)

@@ -95,14 +95,17 @@ def evict(directory: Path) -> None:
             continue  # deleted meanwhile, or a socket
 
 
-def _group_runs(group: int) -> bool:
+def _stats() -> dict[int, list[bytes]]:
+    """The fields of each process's /proc/PID/stat, from its state on."""
+    stats = {}
     for stat in Path("/proc").glob("[0-9]*/stat"):
         with contextlib.suppress(OSError):
-            fields = stat.read_bytes().rpartition(b")")[2].split()
-            state, its_group, threads = fields[0], int(fields[2]), int(fields[17])
-            if its_group == group and (state != b"Z" or threads > 1):
-                return True
-    return False
+            stats[int(stat.parent.name)] = stat.read_bytes().rpartition(b")")[2].split()
+    return stats
+
+
+def _group_runs(group: int) -> bool:
+    return any(int(fields[2]) == group and (fields[0] != b"Z" or int(fields[17]) > 1) for fields in _stats().values())
 
 
 class Group:
@@ -138,6 +141,17 @@ class Group:
         child.wait()
         while _group_runs(child.pid):  # a node's worker holds its directory's lock until it has ended
             time.sleep(0.02)
+
+    def processor_seconds(self) -> float:
+        """The CPU time that the servers and all their running descendants have used."""
+        stats = _stats()
+        pids = [child.pid for child in self.children.values() if child.pid in stats]
+        ticks = 0
+        while pids:
+            pid = pids.pop()
+            ticks += int(stats[pid][11]) + int(stats[pid][12])
+            pids += [child for child, fields in stats.items() if int(fields[1]) == pid]
+        return ticks / os.sysconf("SC_CLK_TCK")
 
     def wait_until(self, what: str, holds: Callable[[], object], seconds: float = 120) -> None:
         """Polls until `holds` is true and raises no Failure. The pauses grow to 1 % of the time waited."""

@@ -34,14 +34,18 @@ def start_gateway(cluster: Cluster, endpoint: Endpoint, *options: str) -> None:
                   "--listen", endpoint.address, "--admin-listen", free_address(), *options)
 
 
+def minio_variables(endpoint: Endpoint, parity: int) -> dict[str, str]:
+    return {"MINIO_ROOT_USER": endpoint.key, "MINIO_ROOT_PASSWORD": endpoint.secret,
+            "MINIO_STORAGE_CLASS_STANDARD": f"EC:{parity}", "MINIO_UPDATE": "off", "MINIO_BROWSER": "off",
+            "MINIO_CALLHOME_ENABLE": "off",
+            "MINIO_CI_CD": "on"}  # its setting for tests, with drives on the root file system
+
+
 def start_minio(group: Group, program: str, endpoint: Endpoint, drive_count: int = 4) -> None:
     drives, parity = ("drive", 0) if drive_count == 1 else (f"drive-{{1...{drive_count}}}", 2)
     group.spawn("minio", program, "server", "--quiet", "--address", endpoint.address,
                 "--console-address", free_address(), group.directory / drives,
-                variables={"MINIO_ROOT_USER": endpoint.key, "MINIO_ROOT_PASSWORD": endpoint.secret,
-                           "MINIO_STORAGE_CLASS_STANDARD": f"EC:{parity}", "MINIO_UPDATE": "off",
-                           "MINIO_BROWSER": "off", "MINIO_CALLHOME_ENABLE": "off",
-                           "MINIO_CI_CD": "on"})  # its setting for tests, with drives on the root file system
+                variables=minio_variables(endpoint, parity))
 
 
 def start_garage(group: Group, program: str, endpoint: Endpoint, fsync: bool = True) -> None:

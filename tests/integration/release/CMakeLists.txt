@@ -4,6 +4,7 @@ integration_script(purge purge.sh 60 ${CMAKE_SOURCE_DIR}/tools/packaging/postrm)
 integration_script(measured measured.sh 300 long ${bin})
 integration_script(bench_mixed bench_mixed.sh 300 long ${bin})
 integration_script(bench_transactions bench_transactions.sh 600 long ${bin})
+integration_script(bench_shapes bench_shapes.sh 600 long ${bin})
 integration_script(bench_coding bench_coding.sh 600 long ${bin})
 # bulk_load is named so that tests/run builds it.
 integration_script(bench_scale bench_scale.sh 900 long ${bin} ${helpers}/bulk_load)

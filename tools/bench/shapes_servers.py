@@ -1,0 +1,76 @@
+"""`catena server` and MinIO in the shapes that people deploy: on directories of one host, or on three hosts."""
+
+import shutil
+from pathlib import Path
+
+import hosts
+from processes import LOOPBACK, Group, Load, Result, claim_port, free_port, run
+from s3_servers import Endpoint, minio_variables, start_minio
+
+CLUSTER_PORTS = 5  # a master, joining, and three nodes
+
+
+class Server:
+    """One S3 server, however many processes it has."""
+
+    def __init__(self, name: str, group: Group, client: Path, network: hosts.Hosts | None) -> None:
+        self.name = name
+        self.group = group
+        self.client = client
+        self.network = network
+        self.endpoint = Endpoint()
+        self.certificate = group.directory / "certs" / "public.crt"
+        self.private_key = self.certificate.with_name("private.key")
+        if network:
+            self.certificate.parent.mkdir()
+            names = ",".join(f"IP:{address}" for address in (hosts.CLIENT_ADDRESS, *map(hosts.address, hosts.NUMBERS)))
+            run("openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-subj",
+                "/CN=bench", "-addext", f"subjectAltName={names}", "-keyout", self.private_key, "-out", self.certificate)
+
+    def load(self, **options: object) -> Result:
+        variables = {"AWS_ACCESS_KEY_ID": self.endpoint.key, "AWS_SECRET_ACCESS_KEY": self.endpoint.secret}
+        target: dict[str, object] = {"s3": self.endpoint.address}
+        if self.network:
+            target = {"s3": f"https://{hosts.CLIENT_ADDRESS}:{self.endpoint.port}", "s3_ca": self.certificate}
+        return Load(self.client, variables, only="s3-mixed", filled=True, **target, **options).result()
+
+    def wait_ready(self) -> None:
+        self.group.wait_until("the first PUTs", lambda: self.load(mix="put", size=1, keys=100, once=True))
+
+    def start_catena(self, programs: Path, disks: int) -> None:
+        port = free_port()
+        while not all(claim_port(port + offset) for offset in range(1, CLUSTER_PORTS)):
+            port = free_port()
+        variables = {"CATENA_ROOT_KEY": self.endpoint.key, "CATENA_ROOT_SECRET": self.endpoint.secret}
+        command = [programs / "catena", "server", "--cluster-port", port, "--admin-listen", "off", "--health-listen",
+                   "off", "--allow-same-disk", "--s3-listen", f"{'' if self.network else LOOPBACK}:{self.endpoint.port}"]
+        directories = [self.group.directory / f"disk-{number}" for number in range(1, disks + 1)]
+        if self.network:
+            variables |= {"CATENA_CLUSTER_SECRET": Endpoint().secret,
+                          "CATENA_PEERS": ",".join(f"{hosts.address(host)}:{port}" for host in hosts.NUMBERS)}
+            data = self.group.directory / "data"
+            for host, directory in zip(hosts.NUMBERS, directories, strict=True):
+                self.group.spawn(f"server-{host}", *self.network.on_with_disk(host, directory, data), *command,
+                                 "--gateway-option", f"tls-cert={self.certificate}",
+                                 "--gateway-option", f"tls-key={self.private_key}", data, variables=variables)
+        else:
+            self.group.spawn("server", *command, *directories, variables=variables)
+        self.group.wait_until("full replication", lambda: run(
+            *(self.network.on(1) if self.network else []), "env", f"CATENA_SERVER={directories[0]}",
+            programs / "catena", "health", "replicated") is not None)
+        self.wait_ready()
+
+    def start_minio(self, program: str, drives: int) -> None:
+        if self.network:
+            authorities = self.certificate.with_name("CAs")
+            authorities.mkdir()
+            shutil.copy(self.certificate, authorities)
+            places = [f"https://{hosts.address(host)}:{self.endpoint.port}{self.group.directory}/drive-{host}"
+                      for host in hosts.NUMBERS]
+            for host in hosts.NUMBERS:
+                self.group.spawn(f"minio-{host}", *self.network.on(host), program, "server", "--quiet", "--address",
+                                 f":{self.endpoint.port}", "--certs-dir", self.certificate.parent, *places,
+                                 variables=minio_variables(self.endpoint, parity=1))
+        else:
+            start_minio(self.group, program, self.endpoint, drives)
+        self.wait_ready()
