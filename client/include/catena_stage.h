@@ -59,7 +59,7 @@ struct catena_stage_source {
  * options->meta the version gets the metadata of source->info, with its ETag, checksum and tags.
  *
  * A process that is killed leaves only chunks, which the nodes collect. Parts become a multipart
- * upload just before the commit (or after ten minutes), and nodes collect that upload too. */
+ * upload just before the commit (or after five minutes), and nodes collect that upload too. */
 CATENA_API enum catena_status catena_stage(struct catena_client *client,
                                            struct catena_stage_source *source,
                                            const struct catena_key *target,

@@ -61,9 +61,9 @@ CATENA_API enum catena_status catena_transaction_put(struct catena_transaction *
                                                      size_t key_length, const void *value,
                                                      size_t value_length,
                                                      const struct catena_op_options *options);
-/* Puts what was written to a stream from catena_put_stream_open(), with the stream's key and
- * options. Call it instead of catena_put_stream_commit(). Blocks until the value is uploaded, and
- * frees the stream whatever the outcome. */
+/* Puts what was written to a stream from catena_put_stream_open() or catena_stage(), with the
+ * stream's key and options. Call it instead of catena_put_stream_commit(). Blocks until the value
+ * is uploaded, and frees the stream whatever the outcome. */
 CATENA_API enum catena_status catena_transaction_put_stream(struct catena_transaction *transaction,
                                                             struct catena_put_stream *stream);
 /* Deleting an absent key succeeds, unless the condition says otherwise. */

@@ -67,6 +67,7 @@ struct catena_client {
     uint32_t timeout_ms;
     uint32_t window_bytes;
     uint32_t requests_max;
+    uint64_t assembly_patience_us; /* objects/assembly.h */
     bool knows_encrypted;
     uint64_t host_user;                          /* for direct reads; 0: none */
     struct direct_backoff direct_backoffs[1024]; /* indexed by peer, modulo their number */

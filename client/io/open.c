@@ -8,6 +8,7 @@
 #include "client/io/call.h"
 #include "client/io/client.h"
 #include "client/io/engine.h"
+#include "client/io/objects/assembly.h"
 #include "client/io/status.h"
 #include "client/io/target.h"
 #include "wire/transport/forks.h"
@@ -112,6 +113,7 @@ static enum catena_status configure(struct catena_client *client,
         memcpy(&defaults, options, size);
     options = &defaults;
     client->timeout_ms = options->timeout_ms == 0 ? DEFAULT_TIMEOUT_MS : options->timeout_ms;
+    client->assembly_patience_us = ASSEMBLY_PATIENCE_US;
     client->window_bytes =
         options->window_bytes == 0 ? DEFAULT_WINDOW_BYTES : options->window_bytes;
     client->requests_max =

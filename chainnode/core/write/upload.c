@@ -4,6 +4,7 @@
 #include "chainnode/core/chunks/upload_owner.h"
 #include "chainnode/core/format/rows_codec.h"
 #include "chainnode/core/format/rows_multi.h"
+#include "chainnode/core/objects/multipart.h"
 #include "chainnode/core/replica/deletions.h"
 #include "chainnode/core/state/effects.h"
 #include "chainnode/core/state/index.h"
@@ -40,6 +41,24 @@ static struct cn_upload_watch *add_watch(struct cn_core *core, uint32_t chain, s
     return watch;
 }
 
+static void drop_upload(struct cn_core *core, struct cn_chain *chain,
+                        const struct cn_multi_key *name);
+
+/* R12: the multipart upload of a copy is abandoned with its anchor, the upload of the same id. True
+ * while there may be one: the anchor stays for the next round. */
+static bool drop_anchored(struct cn_core *core, struct cn_chain *chain,
+                          const struct cn_upload_row *row, struct id128 id)
+{
+    const struct cn_multi_name name = {row->bucket, row->key, id};
+    bool is_open = false;
+    if (cn_multi_is_open(core, chain, &name, &is_open) != ERR_OK)
+        return true;
+    if (is_open && cn_txn_holding(core, chain, cn_intent_hash(core, row->bucket, row->key)) == NULL)
+        drop_upload(core, chain,
+                    &(struct cn_multi_key){.bucket = row->bucket, .name = row->key, .id = id});
+    return is_open;
+}
+
 static void abort_upload(struct cn_core *core, struct cn_chain *chain,
                          const struct cn_upload_row *row, struct id128 id)
 {
@@ -48,7 +67,8 @@ static void abort_upload(struct cn_core *core, struct cn_chain *chain,
     if (chain->txns.state == CN_TXNS_INCOMPLETE ||
         cn_txn_holding(core, chain, cn_intent_hash_of_id(core, id)) != NULL)
         return; /* a transaction may still publish it (R81) */
-    if (cn_upload_may_have_owner(core, chain, row->bucket, row->key, id))
+    if (cn_upload_may_have_owner(core, chain, row->bucket, row->key, id) ||
+        drop_anchored(core, chain, row, id))
         return;
     TRACE(&core->options.trace, "chain %u: abandoned upload %016llx%016llx is dropped", chain->id,
           (unsigned long long)id.high, (unsigned long long)id.low);
@@ -177,8 +197,8 @@ static void drop_upload(struct cn_core *core, struct cn_chain *chain,
     const struct cn_multi_name closed = cn_update_multi_name(&admission.update);
     if (cn_index_multi(core, chain, &closed, UINT64_MAX) != NULL || !cn_may_admit_own(chain))
         return;
-    TRACE(&core->options.trace, "chain %u: multipart upload %016llx%016llx goes with its bucket",
-          chain->id, (unsigned long long)name->id.high, (unsigned long long)name->id.low);
+    TRACE(&core->options.trace, "chain %u: multipart upload %016llx%016llx is dropped", chain->id,
+          (unsigned long long)name->id.high, (unsigned long long)name->id.low);
     cn_admit(core, chain, &admission);
 }
 

@@ -1,18 +1,9 @@
-/* catena_object_copy: a get stream into a put stream. What the copy keeps follows S3's CopyObject.
- */
+/* catena_object_copy. What the copy keeps follows S3's CopyObject. */
 #include "base/sealed.h"
 #include "client/io/client.h"
 #include "client/io/objects/attributes.h"
 #include "client/io/status.h"
 #include "client/io/target.h"
-
-/* The copy has the same bytes in one piece. Digests of the bytes stay true for it; digests over
- * parts, which S3 writes with a "-" and the number of parts, do not. */
-static bool is_digest_of_bytes(unsigned kind, struct slice record)
-{
-    return (kind == GW_RECORD_ETAG || kind == GW_RECORD_CHECKSUM) &&
-           memchr(record.data, '-', record.length) == NULL;
-}
 
 /* Points `put` at the copy's metadata: the source's own, or what is written to `meta`. */
 static enum catena_status make_meta(struct slice source, const struct catena_attributes *attributes,
@@ -29,7 +20,7 @@ static enum catena_status make_meta(struct slice source, const struct catena_att
     struct slice bytes;
     gw_records_begin(&writer, meta);
     while (gw_records_next(source, &offset, &kind, &bytes))
-        if (is_digest_of_bytes(kind, bytes) || kind == GW_RECORD_PRIVATE ||
+        if (kind == GW_RECORD_ETAG || kind == GW_RECORD_CHECKSUM || kind == GW_RECORD_PRIVATE ||
             (attributes == NULL && attributes_include(kind)))
             gw_records_put(&writer, kind, bytes, (struct slice){0});
     enum catena_status status =
@@ -37,20 +28,6 @@ static enum catena_status make_meta(struct slice source, const struct catena_att
     put->meta = meta;
     put->meta_length = writer.length;
     return status;
-}
-
-static enum catena_status pump(struct catena_get_stream *from, struct catena_put_stream *to)
-{
-    for (;;) {
-        const void *bytes;
-        size_t length;
-        enum catena_status status = catena_get_stream_next(from, SIZE_MAX, &bytes, &length);
-        if (status != CATENA_OK || length == 0)
-            return status;
-        status = catena_put_stream_write(to, bytes, length);
-        if (status != CATENA_OK)
-            return status;
-    }
 }
 
 static bool is_onto_itself(const struct catena_source *source, const char *bucket, struct slice key)
@@ -99,19 +76,14 @@ enum catena_status catena_object_copy(struct catena_client *client,
     }
     if (put.cause == CATENA_CAUSE_NONE)
         put.cause = CATENA_CAUSE_COPY;
+    struct catena_stage_source whole = {
+        .struct_size = sizeof whole, .stream = from, .info = &info, .joins_parts = true};
     if (status == CATENA_OK)
-        status = catena_put_stream_open(client, bucket, key, key_length, &put, &to);
+        status =
+            catena_stage(client, &whole, &(struct catena_key){bucket, key, key_length}, &put, &to);
     if (status == CATENA_OK)
-        status = pump(from, to);
-    if (status == CATENA_OK) {
         status = catena_put_stream_commit(to, ret_info);
-        to = NULL;
-    }
-
-    char text[CL_TEXT_BYTES]; /* closing must not replace it */
-    (void)text_format(text, sizeof text, "%s", catena_error_text());
-    catena_put_stream_abort(to);
     catena_get_stream_close(from);
     catena_info_release(&info);
-    return fail_text(status, "%s", text);
+    return status;
 }

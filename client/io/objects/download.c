@@ -62,6 +62,7 @@ struct download {
     uint64_t summed;             /* bytes before this one were handed over before */
     struct checksum_stream *sum; /* NULL unless this piece is read from its first byte on */
     struct buf *tail;            /* the bytes that came with the object */
+    struct buf *manifest;        /* of a value that has parts */
     struct buf *current;         /* the chunk being read, or one span of it */
     struct buf *lent;            /* the chunk that download_next gave bytes of */
     uint64_t current_offset;     /* of its first byte */
@@ -163,6 +164,7 @@ static void take_manifest(struct download *download, const struct cl_result *obj
     struct wire_part part;
     uint64_t begin = object->offset;
     uint64_t chunks = 0;
+    download->manifest = buf_ref(payload);
     download->pieces = mem_calloc(part_count + 1, sizeof *download->pieces);
     while (wire_manifest_next(&manifest, &part) == ERR_OK) {
         if (part.size == 0)
@@ -270,6 +272,11 @@ enum catena_status download_open(struct catena_client *client, struct target *ta
     return status;
 }
 
+struct slice download_manifest(const struct download *download)
+{
+    return buf_slice(download->manifest);
+}
+
 uint64_t download_length(const struct download *download)
 {
     return download->end - download->begin;
@@ -305,6 +312,7 @@ static void download_destroy(struct download *download)
         fetch_free(download->ring[i]);
     mem_free(download->ring);
     buf_unref(download->tail);
+    buf_unref(download->manifest);
     buf_unref(download->current);
     buf_unref(download->lent);
     download->current = download->lent = NULL;

@@ -26,6 +26,8 @@ enum catena_status download_next(struct download *download, size_t size, const v
 bool download_is_ready(struct download *download);
 /* As catena_get_stream_pause. */
 bool download_pause(struct download *download, uint64_t unread);
+/* The parts that hold its range; empty for a value in one piece. */
+struct slice download_manifest(const struct download *download);
 uint64_t download_length(const struct download *download);
 void download_free(struct download *download);
 /* Asynchronous: collects the whole range, calls back once and frees itself. */

@@ -8,6 +8,7 @@
 #include "client/io/client.h"
 #include "client/io/engine.h"
 #include "client/io/info.h"
+#include "client/io/objects/assembly.h"
 #include "client/io/objects/download.h"
 #include "client/io/objects/multipart.h"
 #include "client/io/objects/upload.h"
@@ -18,6 +19,7 @@
 struct catena_put_stream {
     struct upload *upload;
     struct catena_client *client;
+    struct assembly *assembly; /* NULL unless catena_stage() has made parts of the value */
     enum catena_status failed; /* a write failed: commit reports it and aborts */
     char text[CL_TEXT_BYTES];
 };
@@ -72,6 +74,8 @@ enum catena_status catena_put_stream_write(struct catena_put_stream *stream, con
         return fail_text(CATENA_INVALID, "the stream or the bytes are NULL");
     if (client_is_inherited(stream->client))
         return check_not_inherited(stream->client);
+    if (stream->assembly != NULL)
+        return fail_text(CATENA_INVALID, "the staged value is complete; commit or abort it");
     if (stream->failed == CATENA_OK) {
         stream->failed = upload_write(stream->upload, bytes, length);
         if (stream->failed == CATENA_OK)
@@ -99,6 +103,57 @@ enum catena_status catena_put_stream_set_options(struct catena_put_stream *strea
     return succeed();
 }
 
+void put_stream_begin_parts(struct catena_put_stream *stream, const char *label)
+{
+    stream->assembly = assembly_new(stream->client, upload_target(stream->upload), label);
+}
+
+enum catena_status put_stream_feed(struct catena_put_stream *stream, struct slice bytes)
+{
+    enum catena_status status = assembly_keep_alive(stream->assembly);
+    return status == CATENA_OK ? upload_write(stream->upload, bytes.data, bytes.length) : status;
+}
+
+enum catena_status put_stream_end_part(struct catena_put_stream *stream,
+                                       const struct catena_part *part)
+{
+    const struct catena_upload_id not_open = {0};
+    struct cl_submit value = {0};
+    upload_set_part(stream->upload, not_open, part->number); /* a part is never inline */
+    enum catena_status status = upload_detach(stream->upload, &value);
+    upload_set_part(stream->upload, not_open, 0);
+    if (status == CATENA_OK) {
+        assembly_add(stream->assembly, part, &value);
+        upload_begin_next(stream->upload);
+    }
+    return status;
+}
+
+static enum catena_status complete_parts(struct catena_put_stream *stream, bool is_commit,
+                                         struct catena_info *ret_info)
+{
+    const struct target *target = upload_target(stream->upload);
+    struct wait wait;
+    wait_init(&wait, stream->client);
+    target_prepare(&wait, target, CL_OP_PUT);
+    enum catena_status status = assembly_finish(stream->assembly, &wait.call.submit);
+    if (status == CATENA_OK) {
+        wait.call.submit.deadline_us = deadline_after(stream->client, target->options.timeout_ms);
+        (void)wait_run(&wait);
+        wait_give_info(&wait, ret_info);
+        status = wait_status(&wait);
+    }
+    buf_unref(wait.call.submit.payload);
+    wait_release(&wait);
+    if (status == CATENA_CONDITION_FAILED && !is_commit)
+        return status;
+    /* With a token, the success may be that of an earlier request (D19). */
+    bool is_used = status == CATENA_OK && id128_is_none(id_of_token(&target->options));
+    assembly_free(stream->assembly, is_used ? ASSEMBLY_PUBLISHED : ASSEMBLY_UNUSED);
+    upload_abort(stream->upload);
+    return status;
+}
+
 /* commit: the stream ends in any case. */
 static enum catena_status end_stream(struct catena_put_stream *stream, bool is_commit,
                                      struct catena_info *ret_info)
@@ -113,6 +168,8 @@ static enum catena_status end_stream(struct catena_put_stream *stream, bool is_c
     if (status != CATENA_OK) {
         upload_abort(stream->upload);
         (void)fail_text(status, "%s", stream->text);
+    } else if (stream->assembly != NULL) {
+        status = complete_parts(stream, is_commit, ret_info);
     } else if (is_commit) {
         status = upload_commit(stream->upload, ret_info);
     } else {
@@ -149,7 +206,12 @@ enum catena_status put_stream_detach(struct catena_put_stream *stream, struct ta
 {
     if (stream->failed != CATENA_OK)
         return fail_text(stream->failed, "%s", stream->text);
-    enum catena_status status = upload_detach(stream->upload, put);
+    enum catena_status status = stream->assembly != NULL ? assembly_finish(stream->assembly, put)
+                                                         : upload_detach(stream->upload, put);
+    if (status == CATENA_OK) {
+        assembly_free(stream->assembly, ASSEMBLY_HANDED_OVER);
+        stream->assembly = NULL;
+    }
     if (status == CATENA_OK && ret_target != NULL) {
         *ret_target = *upload_target(stream->upload);
         *upload_target(stream->upload) = (struct target){0};
@@ -161,6 +223,7 @@ void catena_put_stream_abort(struct catena_put_stream *stream)
 {
     if (stream == NULL || client_is_inherited(stream->client))
         return;
+    assembly_free(stream->assembly, ASSEMBLY_UNUSED);
     upload_abort(stream->upload);
     mem_free(stream);
 }
@@ -169,6 +232,11 @@ struct catena_get_stream {
     struct download *download;
     struct catena_client *client;
 };
+
+struct slice get_stream_manifest(const struct catena_get_stream *stream)
+{
+    return download_manifest(stream->download);
+}
 
 struct catena_get_stream *get_stream_new(struct catena_client *client, const struct catena_key *key,
                                          uint32_t timeout_ms, const struct cl_result *object,

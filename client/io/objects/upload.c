@@ -362,6 +362,15 @@ enum catena_status upload_detach(struct upload *upload, struct cl_submit *put)
     return CATENA_OK;
 }
 
+void upload_begin_next(struct upload *upload)
+{
+    PRE(upload->next_index == 0 && upload->chunk == NULL);
+    upload->id = (struct id128){random_u64(), random_u64() | 1U};
+    upload->total = 0;
+    checksum_stream_free(upload->sum);
+    upload->sum = checksum_stream_new();
+}
+
 /* The abort's own text must not replace the thread's. */
 static enum catena_status give_up(struct upload *upload, enum catena_status status)
 {

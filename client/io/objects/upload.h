@@ -20,8 +20,10 @@ enum catena_status upload_publish(struct upload *upload, struct catena_info *ret
 /* Frees the upload, whatever the outcome. */
 enum catena_status upload_commit(struct upload *upload, struct catena_info *ret_info);
 /* Stages the rest and hands the value over to `put`, which then owns its payload or its staged
- * chunks. Only upload_abort() may follow. */
+ * chunks. Only the next two may follow. */
 enum catena_status upload_detach(struct upload *upload, struct cl_submit *put);
+/* After upload_detach(): what is written next is another value. */
+void upload_begin_next(struct upload *upload);
 void upload_abort(struct upload *upload);
 /* Asynchronous: reads from `value` until done, then calls back and frees itself. */
 void upload_run(struct upload *upload, const void *value, size_t length, catena_callback callback,

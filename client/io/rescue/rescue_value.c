@@ -6,9 +6,15 @@
 #include "wire/manifest.h"
 #include "wire/stripe.h"
 
-/* Where bytes go: into a checksum, and into a stream if there is one. */
-struct sink {
-    struct catena_put_stream *stream;
+/* Gives the value chunk by chunk, as a source of catena_stage(). */
+struct reader {
+    const struct rescue_value *value;
+    struct wire_manifest manifest;
+    struct wire_part part; /* its tail and chunks are taken from it as they are given */
+    bool is_in_part;
+    uint32_t next_chunk;
+    struct buf *chunk; /* the one that was given last */
+    /* Of the part so far; of an appended object, of all parts. */
     struct checksum_stream *sum;
     uint64_t size;
 };
@@ -17,16 +23,6 @@ static enum catena_status corrupt(const struct rescue_value *value)
 {
     return fail_text(CATENA_CORRUPT, "node %u: the value does not match its writer's checksum",
                      value->link->node);
-}
-
-static enum catena_status pour(struct sink *sink, struct slice bytes)
-{
-    if (bytes.length == 0)
-        return CATENA_OK;
-    checksum_stream_update(sink->sum, bytes);
-    sink->size += bytes.length;
-    return sink->stream == NULL ? CATENA_OK
-                                : catena_put_stream_write(sink->stream, bytes.data, bytes.length);
 }
 
 /* From the fragments of `coded`, or (NULL) from the live chain. The caller releases the wait. */
@@ -47,21 +43,22 @@ static enum err fetch_chunk(const struct rescue_link *link, const struct wire_st
 /* If the fragments are gone because the live chain has decoded the chunk or changed its shape, that
  * chain has the same bytes. Too few holders fail only this object, not the whole recovery. */
 static enum catena_status read_coded(const struct rescue_value *value, struct wire_chunk_id id,
-                                     const struct wire_coded_chunk *coded, struct sink *sink)
+                                     const struct wire_coded_chunk *coded, struct buf **ret_chunk)
 {
     struct wire_stub stub;
     struct wait fragments;
     struct wait live;
-    enum catena_status status;
+    enum catena_status status = CATENA_OK;
     if (!wire_stub_decode(coded->stub, id, &stub))
         return corrupt(value);
     if (fetch_chunk(value->link, &stub, coded, &fragments) == ERR_OK) {
-        status = pour(sink, buf_slice(fragments.payload));
+        *ret_chunk = buf_ref(fragments.payload);
     } else if (fragments.err == ERR_CORRUPT || fragments.err == ERR_UNREACHABLE) {
-        bool is_live = fetch_chunk(value->link, &stub, NULL, &live) == ERR_OK &&
-                       live.result.checksum == stub.checksum;
-        status = is_live ? pour(sink, buf_slice(live.payload))
-                         : fail_text(CATENA_CORRUPT, "%s", fragments.text);
+        if (fetch_chunk(value->link, &stub, NULL, &live) == ERR_OK &&
+            live.result.checksum == stub.checksum)
+            *ret_chunk = buf_ref(live.payload);
+        else
+            status = fail_text(CATENA_CORRUPT, "%s", fragments.text);
         wait_release(&live);
     } else {
         status = wait_status(&fragments);
@@ -71,7 +68,7 @@ static enum catena_status read_coded(const struct rescue_value *value, struct wi
 }
 
 static enum catena_status read_chunk(const struct rescue_value *value, struct wire_chunk_id id,
-                                     struct sink *sink)
+                                     struct buf **ret_chunk)
 {
     const struct wire_rescue ask = {
         .step = WIRE_RESCUE_CHUNK, .upload = id.upload, .index = id.index, .knows_stubs = true};
@@ -81,108 +78,13 @@ static enum catena_status read_chunk(const struct rescue_value *value, struct wi
         return status;
     struct slice bytes = buf_slice(reply.payload);
     if (reply.u.rescued.coded_count > 0)
-        status = read_coded(value, id, reply.u.rescued.coded, sink);
+        status = read_coded(value, id, reply.u.rescued.coded, ret_chunk);
     else if (checksum_bytes(bytes) == reply.u.rescued.checksum)
-        status = pour(sink, bytes);
+        *ret_chunk = buf_ref(reply.payload);
     else
         status = corrupt(value);
     wire_message_release(&reply);
     return status;
-}
-
-static enum catena_status read_part(const struct rescue_value *value, const struct wire_part *part,
-                                    struct sink *sink)
-{
-    enum catena_status status = pour(sink, part->tail);
-    for (uint32_t i = 0; i < part->chunk_count && status == CATENA_OK; i++)
-        status = read_chunk(value, (struct wire_chunk_id){part->upload, i}, sink);
-    return status;
-}
-
-static bool has_sound_manifest(const struct rescue_value *value)
-{
-    const struct wire_lost_object *object = value->object;
-    return checksum_bytes(value->payload) == object->checksum &&
-           wire_manifest_check(value->payload, object->part_count, object->size) == ERR_OK;
-}
-
-/* The parts of an object that was appended to have no checksums but those of their chunks. */
-static enum catena_status read_appended(const struct rescue_value *value, struct sink *sink)
-{
-    struct wire_manifest manifest = wire_manifest_of(value->payload);
-    struct wire_part part;
-    enum catena_status status = has_sound_manifest(value) ? CATENA_OK : corrupt(value);
-    while (status == CATENA_OK && wire_manifest_next(&manifest, &part) == ERR_OK)
-        status = read_part(value, &part, sink);
-    return status == CATENA_OK && sink->size != value->object->size ? corrupt(value) : status;
-}
-
-/* Fills the stream with the part, or (NULL) with an appended object, and commits or aborts it. */
-static enum catena_status write_stream(const struct rescue_value *value,
-                                       const struct wire_part *part,
-                                       struct catena_put_stream *stream)
-{
-    struct sink sink = {.stream = stream, .sum = checksum_stream_new()};
-    enum catena_status status =
-        part == NULL ? read_appended(value, &sink) : read_part(value, part, &sink);
-    if (status == CATENA_OK && part != NULL &&
-        (sink.size != part->size || checksum_stream_value(sink.sum) != part->checksum))
-        status = corrupt(value);
-    checksum_stream_free(sink.sum);
-    if (status == CATENA_OK)
-        return catena_put_stream_commit(stream, NULL);
-    char why[CL_TEXT_BYTES];
-    (void)text_format(why, sizeof why, "%s", catena_error_text());
-    catena_put_stream_abort(stream);
-    return fail_text(status, "%s", why);
-}
-
-static enum catena_status write_parts(const struct rescue_value *value,
-                                      struct catena_upload_id upload,
-                                      struct catena_part_choice *choices)
-{
-    struct slice key = value->object->key;
-    struct wire_manifest manifest = wire_manifest_of(value->payload);
-    struct wire_part part;
-    enum catena_status status = CATENA_OK;
-    while (status == CATENA_OK && wire_manifest_next(&manifest, &part) == ERR_OK) {
-        struct catena_op_options options = CATENA_OP_OPTIONS_INIT;
-        struct catena_put_stream *stream;
-        options.meta = part.meta.data;
-        options.meta_length = part.meta.length;
-        (choices++)->number = part.number;
-        status = catena_multipart_part_open(value->link->client, value->bucket, key.data,
-                                            key.length, upload, part.number, &options, &stream);
-        if (status == CATENA_OK)
-            status = write_stream(value, &part, stream);
-    }
-    return status;
-}
-
-static enum catena_status write_assembled(const struct rescue_value *value,
-                                          const struct catena_op_options *options)
-{
-    struct catena_client *client = value->link->client;
-    struct slice key = value->object->key;
-    struct catena_upload_id upload;
-    if (!has_sound_manifest(value))
-        return corrupt(value);
-    enum catena_status status =
-        catena_multipart_create(client, value->bucket, key.data, key.length, NULL, &upload);
-    if (status != CATENA_OK)
-        return status;
-    struct catena_part_choice *choices = mem_calloc(value->object->part_count, sizeof *choices);
-    status = write_parts(value, upload, choices);
-    if (status == CATENA_OK)
-        status = catena_multipart_complete(client, value->bucket, key.data, key.length, upload,
-                                           choices, value->object->part_count, options, NULL);
-    mem_free(choices);
-    if (status == CATENA_OK)
-        return status;
-    char why[CL_TEXT_BYTES];
-    (void)text_format(why, sizeof why, "%s", catena_error_text());
-    (void)catena_multipart_abort(client, value->bucket, key.data, key.length, upload);
-    return fail_text(status, "%s", why);
 }
 
 static bool is_appended(const struct wire_lost_object *object)
@@ -190,27 +92,107 @@ static bool is_appended(const struct wire_lost_object *object)
     return object->part_count != 0 && wire_is_appended(object->multi);
 }
 
+/* Release the reader in any case. */
+static enum catena_status reader_init(struct reader *reader, const struct rescue_value *value)
+{
+    const struct wire_lost_object *object = value->object;
+    *reader = (struct reader){.value = value, .sum = checksum_stream_new()};
+    if (object->part_count == 0) {
+        reader->is_in_part = true;
+        reader->part = (struct wire_part){.upload = object->upload,
+                                          .chunk_count = object->chunk_count,
+                                          .size = object->size,
+                                          .checksum = object->checksum,
+                                          .tail = value->payload};
+        return CATENA_OK;
+    }
+    reader->manifest = wire_manifest_of(value->payload);
+    return checksum_bytes(value->payload) == object->checksum &&
+                   wire_manifest_check(value->payload, object->part_count, object->size) == ERR_OK
+               ? CATENA_OK
+               : corrupt(value);
+}
+
+static void reader_release(struct reader *reader)
+{
+    buf_unref(reader->chunk);
+    checksum_stream_free(reader->sum);
+}
+
+static enum catena_status end_part(struct reader *reader, struct catena_part *part)
+{
+    const struct wire_part *stored = &reader->part;
+    if (reader->size != stored->size || checksum_stream_value(reader->sum) != stored->checksum)
+        return corrupt(reader->value);
+    part->number = stored->number;
+    part->meta_length = stored->meta.length;
+    if (stored->meta.length > 0)
+        memcpy(part->meta, stored->meta.data, stored->meta.length);
+    checksum_stream_free(reader->sum);
+    reader->sum = checksum_stream_new();
+    reader->size = 0;
+    return CATENA_OK;
+}
+
+/* An appended object is read as one part. It has no checksums but those of its chunks. */
+static enum catena_status read_value(void *context, struct catena_part *part,
+                                     const void **ret_bytes, size_t *ret_length)
+{
+    struct reader *reader = context;
+    const struct rescue_value *value = reader->value;
+    struct slice bytes = {0};
+    *ret_length = 0;
+    while (bytes.length == 0) {
+        if (!reader->is_in_part) {
+            if (wire_manifest_next(&reader->manifest, &reader->part) != ERR_OK)
+                return reader->size == value->object->size ? CATENA_OK : corrupt(value);
+            reader->is_in_part = true;
+            reader->next_chunk = 0;
+        } else if (reader->part.tail.length > 0) {
+            bytes = reader->part.tail;
+            reader->part.tail = (struct slice){0};
+        } else if (reader->next_chunk < reader->part.chunk_count) {
+            const struct wire_chunk_id id = {reader->part.upload, reader->next_chunk++};
+            buf_unref(reader->chunk);
+            reader->chunk = NULL;
+            enum catena_status status = read_chunk(value, id, &reader->chunk);
+            if (status != CATENA_OK)
+                return status;
+            bytes = buf_slice(reader->chunk);
+        } else {
+            reader->is_in_part = false;
+            if (!is_appended(value->object))
+                return end_part(reader, part);
+        }
+    }
+    checksum_stream_update(reader->sum, bytes);
+    reader->size += bytes.length;
+    *ret_bytes = bytes.data;
+    *ret_length = bytes.length;
+    return CATENA_OK;
+}
+
 enum catena_status rescue_value_write(const struct rescue_value *value,
                                       const struct catena_protection *protection)
 {
     const struct wire_lost_object *object = value->object;
+    const struct catena_key target = {value->bucket, object->key.data, object->key.length};
     struct catena_op_options options = CATENA_OP_OPTIONS_INIT;
+    struct catena_stage_source source = CATENA_STAGE_SOURCE_INIT;
+    struct catena_put_stream *stream = NULL;
+    struct reader reader;
     options.meta = object->meta.data;
     options.meta_length = object->meta.length;
     options.protection = protection;
-    if (object->part_count != 0 && !is_appended(object))
-        return write_assembled(value, &options);
-    const struct wire_part whole = {.upload = object->upload,
-                                    .chunk_count = object->chunk_count,
-                                    .size = object->size,
-                                    .checksum = object->checksum,
-                                    .tail = value->payload};
-    struct catena_put_stream *stream;
-    enum catena_status status =
-        catena_put_stream_open(value->link->client, value->bucket, object->key.data,
-                               object->key.length, &options, &stream);
-    return status == CATENA_OK ? write_stream(value, is_appended(object) ? NULL : &whole, stream)
-                               : status;
+    source.read = read_value;
+    source.context = &reader;
+    source.part_count = is_appended(object) ? 0 : object->part_count;
+    source.label = "catena recover";
+    enum catena_status status = reader_init(&reader, value);
+    if (status == CATENA_OK)
+        status = catena_stage(value->link->client, &source, &target, &options, &stream);
+    reader_release(&reader);
+    return status == CATENA_OK ? catena_put_stream_commit(stream, NULL) : status;
 }
 
 /* The checksum of an assembled object is that of its manifest, which names other uploads. */
@@ -249,9 +231,13 @@ enum catena_status rescue_value_equals(const struct rescue_value *value, struct 
         *ret_equal = checksum == object->checksum;
         return CATENA_OK;
     }
-    struct sink sink = {.sum = checksum_stream_new()};
-    enum catena_status status = read_appended(value, &sink);
-    *ret_equal = status == CATENA_OK && checksum_stream_value(sink.sum) == checksum;
-    checksum_stream_free(sink.sum);
+    struct reader reader;
+    struct catena_part unused;
+    const void *bytes;
+    enum catena_status status = reader_init(&reader, value);
+    for (size_t length = 1; status == CATENA_OK && length > 0;)
+        status = read_value(&reader, &unused, &bytes, &length);
+    *ret_equal = status == CATENA_OK && checksum_stream_value(reader.sum) == checksum;
+    reader_release(&reader);
     return status;
 }

@@ -152,16 +152,27 @@ static struct call *spill_new(struct commit *commit, size_t part)
     return &spill->call;
 }
 
+/* What no staging takes out of the message: keys, metadata and the choices of completions. */
+static size_t fixed_bytes(const struct catena_transaction *transaction)
+{
+    size_t bytes = 0;
+    for (size_t i = 0; i < transaction->count; i++) {
+        const struct part *part = &transaction->parts[i];
+        bytes += part->target.key_length + part->target.options.meta_length;
+        if (part->submit.step == WIRE_PUT_COMPLETE)
+            bytes += part->submit.payload->length;
+    }
+    return bytes;
+}
+
 /* All keys may be in one chain, so all parts together have to fit one message. */
 static size_t plan_spills(struct commit *commit, struct call **calls)
 {
-    size_t parts = commit->call.submit.members_count;
-    size_t room = WIRE_TXN_BYTES_MAX;
+    size_t room = WIRE_TXN_BYTES_MAX - fixed_bytes(commit->transaction);
     size_t count = 0;
-    for (size_t i = 0; i < parts; i++)
-        room -= commit->members[i].key.length + commit->members[i].meta.length;
-    for (size_t i = 0; i < parts; i++) {
-        size_t bytes = buf_slice(commit->members[i].payload).length;
+    for (size_t i = 0; i < commit->call.submit.members_count; i++) {
+        const struct cl_submit *member = &commit->members[i];
+        size_t bytes = member->step == WIRE_PUT_COMPLETE ? 0 : buf_slice(member->payload).length;
         if (bytes <= room)
             room -= bytes;
         else
@@ -253,6 +264,9 @@ static enum catena_status begin(struct catena_transaction *transaction,
         return status;
     if (transaction->count == 0)
         return fail_text(CATENA_INVALID, "the transaction is empty; add a part before the commit");
+    if (fixed_bytes(transaction) > WIRE_TXN_BYTES_MAX)
+        return fail_text(CATENA_TOO_LARGE,
+                         "the objects of the transaction have too many parts; use several");
     uint64_t deadline_us = deadline_after(client, all.timeout_ms);
     if (!slot_take(client, may_block, deadline_us))
         return fail_text(CATENA_BUSY,

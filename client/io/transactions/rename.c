@@ -1,13 +1,11 @@
 /* catena_rename: the value is staged under the target key, and one transaction publishes it and
  * deletes the version of the source that was copied (D107). */
-#include "base/hash.h"
 #include "base/object_meta.h"
 #include "base/sealed.h"
 #include "client/io/objects/stream.h"
 #include "client/io/status.h"
 #include "client/io/transactions/commit.h"
 #include "client/io/transactions/transaction.h"
-#include "wire/manifest.h"
 
 enum { TARGET_PART, SOURCE_PART };
 
@@ -31,7 +29,6 @@ struct attempt {
     struct wait found; /* the GET of the source */
     struct catena_get_stream *from;
     uint64_t copied_bytes;
-    struct catena_upload_id upload; /* if the source has parts */
     struct catena_transaction *transaction;
     bool is_repeat; /* found before the copy */
 };
@@ -99,93 +96,41 @@ static enum catena_status rehearse(struct rename *rename)
     return status;
 }
 
-static enum catena_status copy_bytes(struct attempt *attempt, struct catena_put_stream *to,
-                                     uint64_t size)
+static bool tell_progress(void *context, const void *bytes, size_t length)
 {
-    struct rename *rename = attempt->rename;
-    const struct catena_rename_options *options = &rename->options;
-    for (size_t length = 0; size > 0; size -= length) {
-        const void *bytes;
-        enum catena_status status = catena_get_stream_next(attempt->from, size, &bytes, &length);
-        if (status != CATENA_OK) {
-            rename->side = CATENA_RENAME_SOURCE;
-            rename->has_lost = status == CATENA_NO_KEY;
-            return status;
-        }
-        status = catena_put_stream_write(to, bytes, length);
-        if (status != CATENA_OK)
-            return status;
-        attempt->copied_bytes += length;
-        if (options->progress != NULL &&
-            !options->progress(options->context, attempt->copied_bytes, attempt->found.info.size)) {
-            rename->side = CATENA_RENAME_NEITHER;
-            return fail_at(CATENA_CANCELLED, "rename", rename->source,
-                           "cancelled; nothing was changed");
-        }
-    }
-    return CATENA_OK;
+    struct attempt *attempt = context;
+    const struct catena_rename_options *options = &attempt->rename->options;
+    (void)bytes;
+    attempt->copied_bytes += length;
+    return options->progress == NULL ||
+           options->progress(options->context, attempt->copied_bytes, attempt->found.info.size);
 }
 
-static enum catena_status copy_whole(struct attempt *attempt, struct cl_submit *put)
+/* Only one rename of a value can succeed, so they share a label: the checksum of its manifest. */
+static enum catena_status copy_value(struct attempt *attempt, struct cl_submit *put)
 {
-    const struct rename *rename = attempt->rename;
-    const struct catena_key *target = rename->target;
+    struct rename *rename = attempt->rename;
+    struct catena_stage_source source = CATENA_STAGE_SOURCE_INIT;
     struct catena_put_stream *to = NULL;
+    char label[sizeof "catena rename 0123456789abcdef"];
+    source.stream = attempt->from;
+    source.info = &attempt->found.info;
+    source.progress = tell_progress;
+    source.context = attempt;
+    source.label = text_format(label, sizeof label, "catena rename %016llx",
+                               (unsigned long long)source.info->checksum);
     enum catena_status status =
-        catena_put_stream_open(rename->client, target->bucket, target->key, target->key_length,
-                               &rename->timeout_only, &to);
-    if (status == CATENA_OK)
-        status = copy_bytes(attempt, to, attempt->found.info.size);
+        catena_stage(rename->client, &source, rename->target, &rename->timeout_only, &to);
     if (status == CATENA_OK)
         status = put_stream_detach(to, NULL, put);
     catena_put_stream_abort(to);
-    return status;
-}
-
-/* Appends the copy to `choices` with its version, so that nobody can replace it unnoticed. */
-static enum catena_status copy_part(struct attempt *attempt, const struct wire_part *part,
-                                    struct buf *choices)
-{
-    const struct catena_key *target = attempt->rename->target;
-    struct catena_op_options options = attempt->rename->timeout_only;
-    struct catena_put_stream *to = NULL;
-    struct catena_info info;
-    options.meta = part->meta.data;
-    options.meta_length = part->meta.length;
-    enum catena_status status = catena_multipart_part_open(
-        attempt->rename->client, target->bucket, target->key, target->key_length, attempt->upload,
-        part->number, &options, &to);
-    if (status == CATENA_OK)
-        status = copy_bytes(attempt, to, part->size);
-    if (status != CATENA_OK) {
-        catena_put_stream_abort(to);
-        return status;
+    if (source.has_failed) {
+        rename->side = CATENA_RENAME_SOURCE;
+        rename->has_lost = status == CATENA_NO_KEY;
+    } else if (status == CATENA_CANCELLED) {
+        rename->side = CATENA_RENAME_NEITHER;
+        return fail_at(status, "rename", rename->source, "cancelled; nothing was changed");
     }
-    status = catena_put_stream_commit(to, &info);
-    const struct wire_choice choice = {part->number, origin_of(info.version)};
-    wire_choice_encode(&choice, choices->data + choices->length);
-    choices->length += WIRE_CHOICE_BYTES;
-    catena_info_release(&info);
-    return status;
-}
-
-static enum catena_status copy_parts(struct attempt *attempt, struct cl_submit *put)
-{
-    const struct rename *rename = attempt->rename;
-    const struct catena_key *target = rename->target;
-    struct wire_manifest manifest = wire_manifest_of(buf_slice(attempt->found.payload));
-    struct wire_part part;
-    put->step = WIRE_PUT_COMPLETE;
-    put->part = attempt->found.info.part_count;
-    put->payload = buf_new((size_t)put->part * WIRE_CHOICE_BYTES);
-    put->payload->length = 0;
-    enum catena_status status =
-        catena_multipart_create(rename->client, target->bucket, target->key, target->key_length,
-                                &rename->timeout_only, &attempt->upload);
-    while (status == CATENA_OK && wire_manifest_next(&manifest, &part) == ERR_OK)
-        status = copy_part(attempt, &part, put->payload);
-    put->multi = id_of_upload(attempt->upload);
-    put->checksum = checksum_bytes(buf_slice(put->payload));
     return status;
 }
 
@@ -262,8 +207,7 @@ static enum catena_status stage(struct attempt *attempt)
         return status;
     struct cl_submit *put = &attempt->transaction->parts[TARGET_PART].submit;
     put->mtime_ms = attempt->rename->options.renews_mtime ? 0 : found->mtime_ms;
-    bool has_parts = found->part_count > 0 && !catena_info_is_appended(found);
-    return has_parts ? copy_parts(attempt, put) : copy_whole(attempt, put);
+    return copy_value(attempt, put);
 }
 
 static enum catena_status move(struct attempt *attempt)
@@ -286,24 +230,6 @@ static enum catena_status move(struct attempt *attempt)
     return status;
 }
 
-/* Nodes never collect a multipart upload. The target is the home key, so its chain orders this
- * abort before or after a commit that is in doubt, and either is safe. */
-static void abort_upload(const struct attempt *attempt)
-{
-    const struct rename *rename = attempt->rename;
-    struct wait wait;
-    wait_init(&wait, rename->client);
-    wait.call.submit = (struct cl_submit){
-        .kind = CL_OP_DELETE,
-        .bucket = slice_of_text(rename->target->bucket),
-        .key = slice_of(rename->target->key, rename->target->key_length),
-        .multi = id_of_upload(attempt->upload),
-        .deadline_us = deadline_after(rename->client, rename->timeout_only.timeout_ms),
-    };
-    (void)wait_run(&wait);
-    wait_release(&wait);
-}
-
 static enum catena_status try_once(struct rename *rename)
 {
     struct attempt attempt = {.rename = rename};
@@ -314,6 +240,9 @@ static enum catena_status try_once(struct rename *rename)
         return status;
     wait_init(&attempt.found, rename->client);
     status = move(&attempt);
+    /* Another rename of this value has taken the upload for a leftover. */
+    if (status == CATENA_NO_UPLOAD && attempt.found.info.part_count > 0)
+        rename->has_lost = true;
     if (status == CATENA_OK) {
         rename->side = CATENA_RENAME_NEITHER;
         rename->has_lost = false;
@@ -322,8 +251,6 @@ static enum catena_status try_once(struct rename *rename)
     if (attempt.transaction->state == TRANSACTION_COMMITTED) {
         catena_info_copy(&attempt.transaction->parts[TARGET_PART].info, &rename->info);
         rename->info.size = attempt.found.info.size;
-    } else if (!id128_is_none(id_of_upload(attempt.upload))) {
-        abort_upload(&attempt);
     }
     catena_transaction_free(attempt.transaction);
     wait_release(&attempt.found);

@@ -4,11 +4,10 @@
 #include "base/bytes.h"
 #include "base/contract.h"
 #include "base/hash.h"
+#include "client/io/objects/discard.h"
 #include "client/io/objects/stream.h"
 #include "client/io/rights.h"
 #include "client/io/status.h"
-
-enum { DISCARD_US = 1000000 };
 
 _Static_assert(CATENA_TRANSACTION_KEYS_MAX == BOUND_TRANSACTION_KEYS,
                "the header states the limit");
@@ -275,66 +274,31 @@ const struct catena_info *catena_transaction_info(const struct catena_transactio
     return transaction != NULL && part < transaction->count ? &transaction->parts[part].info : NULL;
 }
 
-/* The abort of an unused upload. What it misses, the nodes collect later (R12). */
-struct discard {
-    struct wait wait;
-    struct target target;
-};
-
-static void discard_free(struct discard *discard)
-{
-    wait_release(&discard->wait);
-    target_release(&discard->target);
-    mem_free(discard);
-}
-
-static void discard_done(struct call *call, const struct call_end *end)
-{
-    (void)end;
-    discard_free(CONTAINER_OF(call, struct discard, wait.call));
-}
-
-/* Takes the part's target over. NULL: this is a callback, which must not wait for the abort. */
-static struct discard *discard_start(struct catena_client *client, struct part *part)
-{
-    bool may_wait = !engine_is_this_thread(client);
-    struct discard *discard = mem_alloc(sizeof *discard);
-    discard->target = part->target;
-    part->target = (struct target){0};
-    wait_init(&discard->wait, client);
-    discard->wait.call.submit = (struct cl_submit){
-        .kind = CL_OP_ABORT,
-        .bucket = slice_of_text(discard->target.bucket),
-        .key = slice_of(discard->target.key, discard->target.key_length),
-        .upload = part->submit.upload,
-        .deadline_us = engine_now_us() + DISCARD_US,
-    };
-    if (!may_wait)
-        discard->wait.call.done = discard_done;
-    call_start(client, &discard->wait.call);
-    return may_wait ? discard : NULL;
-}
-
-static void discard_uploads(struct catena_transaction *transaction)
+/* The key's chain orders the abort of a multipart upload before or after a commit that is in doubt,
+ * and either is safe. After a commit only its anchor is left. */
+static void discard_uploads(const struct catena_transaction *transaction)
 {
     struct discard *discards[CATENA_TRANSACTION_KEYS_MAX] = {0};
-    for (size_t i = 0; i < transaction->count; i++)
-        if (!id128_is_none(transaction->parts[i].submit.upload))
-            discards[i] = discard_start(transaction->client, &transaction->parts[i]);
+    bool is_committed = transaction->state == TRANSACTION_COMMITTED;
+    bool is_unused = !is_committed && transaction->state != TRANSACTION_IN_DOUBT;
     for (size_t i = 0; i < transaction->count; i++) {
-        if (discards[i] != NULL) {
-            (void)wait_join(&discards[i]->wait);
-            discard_free(discards[i]);
-        }
+        const struct part *part = &transaction->parts[i];
+        if (!id128_is_none(part->submit.multi))
+            discards[i] = discard_start(transaction->client, &part->target, part->submit.multi,
+                                        !is_committed);
+        else if (is_unused && !id128_is_none(part->submit.upload))
+            discards[i] =
+                discard_start(transaction->client, &part->target, part->submit.upload, false);
     }
+    for (size_t i = 0; i < transaction->count; i++)
+        (void)discard_join(discards[i]);
 }
 
 void catena_transaction_free(struct catena_transaction *transaction)
 {
     if (transaction == NULL || client_is_inherited(transaction->client))
         return;
-    if (transaction->state != TRANSACTION_COMMITTED && transaction->state != TRANSACTION_IN_DOUBT)
-        discard_uploads(transaction);
+    discard_uploads(transaction);
     for (size_t i = 0; i < transaction->count; i++) {
         target_release(&transaction->parts[i].target);
         buf_unref(transaction->parts[i].submit.payload);

@@ -1,5 +1,6 @@
-/* catena_rename. */
+/* catena_rename, and catena_stage below it. */
 #include "base/object_meta.h"
+#include "client/io/client.h"
 #include "tests/integration/library/transaction_helpers.h"
 
 #define RENAME(...)                                                                                \
@@ -87,6 +88,85 @@ static void put_encrypted_parts(struct scene *scene, const char *key)
     OK(catena_multipart_complete(
         AT(scene, key), upload, choices, 3,
         OPTIONS(.meta = encrypted_meta, .meta_length = sizeof encrypted_meta), NULL));
+}
+
+static size_t count_uploads(struct scene *scene)
+{
+    struct catena_upload_list uploads;
+    OK(catena_multipart_list(AT(scene, ""), NULL, 0, (struct catena_upload_id){0}, NULL, 0,
+                             &uploads));
+    size_t count = uploads.count;
+    catena_upload_list_release(&uploads);
+    return count;
+}
+
+static bool finds_no_upload(void *scene, uint64_t copied_bytes, uint64_t total_bytes)
+{
+    (void)copied_bytes;
+    (void)total_bytes;
+    return count_uploads(scene) == 0;
+}
+
+/* So a kill at any of these moments leaves none. */
+static void rename_has_no_open_upload_while_it_copies(struct scene *scene)
+{
+    put_encrypted_parts(scene, "from");
+    OK(move(scene, "from", "to", RENAME(.progress = finds_no_upload, .context = scene)));
+}
+
+/* Part n has the first n * 40,000 bytes of large_value(), and one byte of metadata. */
+static enum catena_status read_parts(void *context, struct catena_part *part,
+                                     const void **ret_bytes, size_t *ret_length)
+{
+    (void)context;
+    *ret_bytes = large_value();
+    *ret_length = part->meta_length == 0 ? part->number * 40000 : 0;
+    part->meta_length = 1;
+    return CATENA_OK;
+}
+
+static struct catena_put_stream *stage_parts(struct scene *scene, const char *label,
+                                             const struct catena_op_options *options)
+{
+    struct catena_stage_source source = {
+        .struct_size = sizeof source, .read = read_parts, .part_count = 3, .label = label};
+    struct catena_put_stream *stream = NULL;
+    OK(catena_stage(scene->client, &source, &(struct catena_key){IN(scene, "to")}, options,
+                    &stream));
+    return stream;
+}
+
+static void staged_parts_leave_no_upload_however_they_end(struct scene *scene)
+{
+    struct catena_upload_id upload;
+    struct catena_parts parts;
+    struct catena_put_stream *stream =
+        stage_parts(scene, NULL, OPTIONS(.condition = CATENA_IF_EXISTS));
+    FAILS(CATENA_INVALID, "complete", catena_put_stream_write(stream, "x", 1));
+    FAILS(CATENA_CONDITION_FAILED, "", catena_put_stream_publish(stream, NULL));
+    OK(catena_put_stream_set_options(stream, OPTIONS(.token_low = 1)));
+    OK(catena_put_stream_commit(stream, NULL));
+    OK(catena_put_stream_commit(stage_parts(scene, NULL, OPTIONS(.token_low = 1)), NULL));
+    struct catena_transaction *transaction = begin(scene);
+    OK(catena_transaction_put_stream(transaction, stage_parts(scene, NULL, NULL)));
+    catena_transaction_free(transaction);
+    CHECK(count_uploads(scene) == 0);
+
+    uint64_t patience_us = scene->client->assembly_patience_us;
+    scene->client->assembly_patience_us = 0; /* as in a copy that takes long */
+    stream = stage_parts(scene, NULL, NULL);
+    CHECK(count_uploads(scene) == 1);
+    catena_put_stream_abort(stream);
+    OK(catena_multipart_create(AT(scene, "to"), OPTIONS(.meta = "mine", .meta_length = 4),
+                               &upload));
+    OK(catena_multipart_create(AT(scene, "to"), NULL, &upload));
+    OK(catena_put_stream_commit(stage_parts(scene, "mine", NULL), NULL));
+    scene->client->assembly_patience_us = patience_us;
+    OK(catena_multipart_abort(AT(scene, "to"), upload));
+    CHECK(count_uploads(scene) == 0);
+    OK(catena_object_parts(AT(scene, "to"), &parts, NULL));
+    CHECK(parts.count == 3 && parts.items[2].size == 120000 && parts.items[2].meta_length == 1);
+    catena_parts_release(&parts);
 }
 
 static void rename_keeps_parts_and_encryption_and_leaves_no_upload(struct scene *scene)
@@ -207,6 +287,8 @@ static void renames_that_race_leave_exactly_one_name(struct scene *scene)
 
 const struct test_case rename_cases[] = {
     CASE(rename_keeps_time_and_etag_and_says_which_side_failed),
+    CASE(rename_has_no_open_upload_while_it_copies),
+    CASE(staged_parts_leave_no_upload_however_they_end),
     CASE(rename_keeps_parts_and_encryption_and_leaves_no_upload),
     CASE(rename_loses_no_write_that_comes_during_the_copy),
     CASE(rename_with_an_idempotency_key_runs_once),

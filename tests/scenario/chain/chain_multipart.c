@@ -446,6 +446,23 @@ START_TEST(an_upload_that_nobody_touches_stays)
 }
 END_TEST
 
+START_TEST(an_upload_goes_with_its_abandoned_anchor)
+{
+    (void)world_stage(world, 0, "big", 7, 0, "a");
+    open_with_two_parts();
+    for (unsigned i = 0; i < 20; i++) { /* a copy that lives extends it */
+        (void)world_stage(world, 0, "big", 7, i + 1, "a");
+        world_advance(world, 1000000);
+    }
+    assert_rows(CN_FAMILY_MULTI, 3);
+    for (unsigned i = 0; i < 40; i++)
+        world_advance(world, 1000000);
+    assert_rows(CN_FAMILY_MULTI, 0);
+    assert_rows(CN_FAMILY_UPLOADS, 0);
+    assert_rows(CN_FAMILY_CHUNKS, 0);
+}
+END_TEST
+
 START_TEST(an_upload_goes_with_its_bucket)
 {
     open_with_two_parts();
@@ -596,6 +613,7 @@ int main(void)
     tcase_add_test(tests, a_late_chunk_that_the_head_has_lost_destroys_no_object);
     tcase_add_test(tests, an_assembled_object_goes_with_all_its_chunks);
     tcase_add_test(tests, an_upload_that_nobody_touches_stays);
+    tcase_add_test(tests, an_upload_goes_with_its_abandoned_anchor);
     tcase_add_test(tests, an_upload_goes_with_its_bucket);
     tcase_add_test(tests, the_search_for_orphaned_uploads_skips_a_bucket_that_exists);
     tcase_add_test(tests, a_bucket_that_is_being_deleted_takes_no_step_but_an_abort);
