@@ -387,6 +387,11 @@
     X(R164_NO_RESTART_RECORDED, "R164", "master", "the writes of given-up nodes are overwritten")  \
     X(R154_FORMER_MAP_TRUSTED, "R154", "master", "rebuilt masters prefer the map of a rolled-back master with a higher index") \
     X(R155_S3_LEFT_OPEN, "R155", "master", "rebuilt masters serve buckets over S3 without their policies") \
+    X(R180_SILENT_ASKED_AGAIN, "R180", "client", "every chunk waits for a nearer replica that hangs") \
+    X(R181_CHUNKS_NOT_COUNTED, "R181", "chain", "a head publishes an upload that lacks its last chunks") \
+    X(R181_EARLY_OUTCOME_FINAL, "R181", "client", "a commit fails because it has overtaken a chunk") \
+    X(R181_NUMBER_KEPT, "R181", "client", "a commit that came too early is repeated under its old number") \
+    X(R182_QUEUE_COUNTS, "R182", "client", "a stream takes its wait behind others for distance") \
     X(RAFT_OLD_TERM_COMMIT, "Raft 5.4.2", "raft", "an entry of an older term is committed by counting")
 /* clang-format on */
 

@@ -270,6 +270,7 @@ struct cn_chain_view {
     uint64_t digest;        /* of the committed history */
     uint64_t session_floor; /* R11 */
     uint32_t pending_count;
+    uint32_t successor; /* the next replica's node; 0: there is none */
     bool is_halted;
     bool is_syncing;
     bool is_damaged; /* rows are missing here, or cannot be read (R41) */

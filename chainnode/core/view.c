@@ -6,6 +6,7 @@
 #include "chainnode/core/state/entry.h"
 #include "chainnode/core/state/losses.h"
 #include "chainnode/core/state/map.h"
+#include "chainnode/core/state/membership.h"
 #include "chainnode/core/state/state.h"
 #include "chainnode/core/types/cn_internal.h"
 
@@ -47,8 +48,10 @@ bool cn_core_view(const struct cn_core *core, uint32_t id, struct cn_chain_view 
     if (chain == NULL)
         return false;
     bool has_open_loss = cn_is_serving(chain) && cn_losses_are_open(chain);
+    const struct wire_member *successor = cn_successor_of(core, chain);
     *ret_view = (struct cn_chain_view){
         .role = chain->role,
+        .successor = successor == NULL ? 0 : successor->node,
         .epoch = chain->epoch,
         .applied = chain->applied,
         .durable = chain->durable,

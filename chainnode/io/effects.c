@@ -127,7 +127,8 @@ static void send_master(struct node *node, struct wire_message *message)
         pulse_sent(node->pulse, masters_pulse_conn(node->masters), message);
 }
 
-/* Clients read chunks at the tail: there they stay in the kernel's memory. */
+/* Clients read chunks from the last replica on their host (R180), so only that one keeps them in
+ * the page cache. */
 static void tell_cold(const struct node *node, struct kv_batch *batch)
 {
     struct cn_chain_view view;
@@ -135,7 +136,8 @@ static void tell_cold(const struct node *node, struct kv_batch *batch)
         struct kv_op *op = &batch->ops[i];
         if (op->family == CN_FAMILY_CHUNKS && op->payload != NULL &&
             cn_core_view(node->core, bytes_get_u32(op->key.data), &view))
-            op->is_cold = view.role != CN_ROLE_TAIL && view.role != CN_ROLE_SINGLE;
+            op->is_cold = view.role != CN_ROLE_TAIL && view.role != CN_ROLE_SINGLE &&
+                          !peers_is_remote(node->paths, view.successor);
     }
 }
 

@@ -233,7 +233,7 @@ static void on_peer_event(struct node *node, const struct transport_event *event
     struct cn_event told = {.node = peer};
     if (change == LINKS_UP) {
         log_info("peer_up", "node=%u", peer);
-        peers_dialed(node->paths, peer, &event->message.u.hello);
+        peers_dialed(node->paths, peer, &event->message.u.hello, event->is_local);
         told.kind = CN_EVENT_NODE_UP;
         node_step(node, &told);
     } else if (change == LINKS_DOWN || change == LINKS_DOWN_REFUSED) {

@@ -86,7 +86,9 @@ static void check_uploads(const struct cl_core *core)
     size_t cursor = 0;
     const struct upload *upload;
     while ((upload = map_next(&core->uploads, &cursor, NULL)) != NULL) {
-        INVARIANT(!list_is_empty(&upload->ops));
+        INVARIANT(!list_is_empty(&upload->ops) || upload->commit != NULL);
+        INVARIANT(ERGO(upload->commit != NULL, upload->commit->upload == upload));
+        INVARIANT(ERGO(list_is_empty(&upload->ops), upload->commit->state != OP_WAIT_ORDER));
         const struct op *before = NULL;
         LIST_FOREACH (node, &upload->ops) {
             const struct op *op = CONTAINER_OF(node, struct op, upload_node);

@@ -80,14 +80,15 @@ enum cl_op_kind {
                      APPEND   as VALUE, without protection -> offset, size */
     CL_OP_DELETE, /* bucket, key, condition, match; multi not zero: drops that multipart upload; id
                      not none: that version; bypass, lock, fence */
-    CL_OP_STAGE,  /* bucket, key, upload, index, payload, checksum; submitted in index order */
-    CL_OP_ABORT,  /* bucket, key, upload */
-    CL_OP_GET,    /* bucket, key, id, tell_marker; want_lock: the claims instead (wire/claims.h) */
-    CL_OP_STAT,   /* bucket, key, id, tell_marker */
-    CL_OP_CHUNK,  /* chain, upload, index, size = bytes that the chunk must have, range, coded */
-    CL_OP_LIST,   /* bucket, key = prefix, start_after, delimiter, limit, want_meta; `uploads`: of
-                     multipart uploads by (key, id), after (start_after, after_multi);
-                     `versions`: the same of all versions */
+    CL_OP_STAGE, /* bucket, key, upload, index, payload, checksum; submitted in index order. The PUT
+                    may be submitted right behind the last one, and fails if one does (R181) */
+    CL_OP_ABORT, /* bucket, key, upload */
+    CL_OP_GET,   /* bucket, key, id, tell_marker; want_lock: the claims instead (wire/claims.h) */
+    CL_OP_STAT,  /* bucket, key, id, tell_marker */
+    CL_OP_CHUNK, /* chain, upload, index, size = bytes that the chunk must have, range, coded */
+    CL_OP_LIST,  /* bucket, key = prefix, start_after, delimiter, limit, want_meta; `uploads`: of
+                    multipart uploads by (key, id), after (start_after, after_multi);
+                    `versions`: the same of all versions */
     CL_OP_PARTS_LIST,    /* bucket, key, multi, part = list those after this number, limit */
     CL_OP_BUCKET_CREATE, /* bucket, wall_ms */
     CL_OP_BUCKET_DELETE, /* bucket, wall_ms: marks, looks, then finishes or reverts (R37) */
@@ -196,7 +197,7 @@ struct cl_submit {
 
 enum cl_event_kind {
     CL_EVENT_TICK,
-    CL_EVENT_PEER_UP,   /* peer, features: a connection to it is established */
+    CL_EVENT_PEER_UP,   /* peer, features, is_local: a connection to it is established */
     CL_EVENT_PEER_DOWN, /* peer, err, text: it ended, or an attempt failed */
     CL_EVENT_RECEIVE,   /* peer, message */
     CL_EVENT_SUBMIT,    /* submit */
@@ -215,6 +216,7 @@ struct cl_event {
     uint64_t now_us; /* monotonic */
     uint32_t peer;
     uint32_t features; /* of the peer's HELLO (base/features.h) */
+    bool is_local;     /* the peer runs on this host */
     enum err err;
     const char *text; /* may be NULL */
     const struct wire_message *message;
@@ -240,9 +242,10 @@ struct cl_result {
     uint32_t chunk_count;
     uint32_t chunk_bytes;
     uint32_t
-        part_count;     /* GET, STAT: not zero: assembled; GET: the payload is a checked manifest */
-    struct id128 multi; /* the multipart upload that it came from */
-    struct origin id;   /* of the version that was made, changed or read (wire/version_id.h) */
+        part_count; /* GET, STAT: not zero: assembled; GET: the payload is a checked manifest */
+    uint32_t round_trip_us; /* STAGE, CHUNK: how long a chunk takes there if it meets no queue */
+    struct id128 multi;     /* the multipart upload that it came from */
+    struct origin id;       /* of the version that was made, changed or read (wire/version_id.h) */
     const struct wire_list_item *items;
     uint32_t items_count;
     const struct wire_lost_range *lost; /* LIST with is_partial; in no order */

@@ -109,7 +109,7 @@ void cl_core_step(struct cl_core *core, const struct cl_event *event, struct cl_
     case CL_EVENT_TICK:
         break;
     case CL_EVENT_PEER_UP:
-        connection_up(core, event->peer, event->features);
+        connection_up(core, event->peer, event->features, event->is_local);
         break;
     case CL_EVENT_PEER_DOWN:
         connection_down(core, event->peer, event->err, event->text);

@@ -1,5 +1,7 @@
 #include "client/core/flow.h"
 
+#include "base/planted.h"
+
 void flow_init(struct flow *flow, uint64_t most_bytes)
 {
     *flow = (struct flow){
@@ -44,6 +46,13 @@ static void shrink(struct flow *flow, uint64_t now_us, uint64_t sent_us, uint64_
     flow->shrunk_us = now_us;
 }
 
+/* The chunk took long although it has met no queue. */
+static bool is_only_far(const struct flow *flow, uint64_t took_us)
+{
+    return took_us > flow->usual_us / 2 && took_us < FLOW_FAR_US &&
+           took_us <= flow->shortest_us + (flow->shortest_us / 4);
+}
+
 void flow_answered(struct flow *flow, uint64_t now_us, uint64_t sent_us, uint64_t bytes,
                    bool is_full)
 {
@@ -54,6 +63,8 @@ void flow_answered(struct flow *flow, uint64_t now_us, uint64_t sent_us, uint64_
         shrink(flow, now_us, sent_us, flow->window_bytes / 2);
     else if (took_us > flow->usual_us && took_us > 2 * flow->shortest_us)
         shrink(flow, now_us, sent_us, flow->window_bytes / 4);
+    else if (is_full && is_only_far(flow, took_us))
+        resize(flow, flow->window_bytes + bytes);
     else if (is_full) /* another step when a whole window was answered in time */
         resize(flow, flow->window_bytes + bytes * FLOW_STEP_BYTES / flow->window_bytes);
 }
@@ -61,4 +72,27 @@ void flow_answered(struct flow *flow, uint64_t now_us, uint64_t sent_us, uint64_
 void flow_refused(struct flow *flow, uint64_t now_us, uint64_t sent_us)
 {
     shrink(flow, now_us, sent_us, flow->window_bytes / 2);
+}
+
+uint32_t flow_round_trip_us(const struct flow *flow)
+{
+    if (flow->shortest_us == UINT64_MAX)
+        return 0;
+    return flow->shortest_us < FLOW_FAR_US ? (uint32_t)flow->shortest_us : FLOW_FAR_US;
+}
+
+void flow_stream_moved(struct flow_stream *stream, struct flow_mark mark, uint64_t now_us,
+                       uint64_t bytes, uint32_t round_trip_us)
+{
+    stream->moved_bytes += bytes;
+    uint64_t took_us = now_us - mark.since_us + 1;
+    uint64_t far_us = PLANTED(R182_QUEUE_COUNTS) ? took_us : round_trip_us;
+    stream->needed_bytes = 2 * (stream->moved_bytes - mark.moved_bytes) * far_us / took_us;
+}
+
+uint64_t flow_stream_bytes(const struct flow_stream *stream, uint64_t most_bytes)
+{
+    uint64_t bytes =
+        stream->needed_bytes > FLOW_FIRST_BYTES ? stream->needed_bytes : FLOW_FIRST_BYTES;
+    return bytes < most_bytes ? bytes : most_bytes;
 }

@@ -5,7 +5,8 @@
  * Where a chunk takes long even alone (slow disks, a far server) the limit is twice that time. So
  * the window grows while it is used up and answers come in time, and shrinks when they are late.
  * On a link that is always full, even the shortest time includes a queue, so FLOW_LONGEST_US is
- * late in any case.
+ * late in any case. While a far server's answers show no queue at all, the window doubles in each
+ * round trip.
  *
  * Inline values have windows too, but only against overload: theirs aim at FLOW_VALUES_US.
  *
@@ -21,6 +22,7 @@ enum {
     FLOW_LEAST_BYTES = 512 * 1024,
     FLOW_STEP_BYTES = 1 << 20,
     FLOW_USUAL_US = 30000,
+    FLOW_FAR_US = 500000, /* a chunk that takes longer does so for lack of bandwidth */
     FLOW_VALUES_US = 1000000,
     FLOW_LONGEST_US = 3000000,
     FLOW_MEMORY_US = 10 * 1000 * 1000, /* so long the shortest time counts, at least */
@@ -46,5 +48,27 @@ void flow_answered(struct flow *flow, uint64_t now_us, uint64_t sent_us, uint64_
                    bool is_full);
 /* The server has refused what was sent then, because it is overloaded. */
 void flow_refused(struct flow *flow, uint64_t now_us, uint64_t sent_us);
+/* The time of a chunk that meets no queue, at most FLOW_FAR_US. 0: not known. */
+uint32_t flow_round_trip_us(const struct flow *flow);
+
+/* The window of one stream (R182): the chunks that it has submitted, sent or not. It is twice what
+ * the stream moves in a round trip. So it doubles in each round trip until something else limits
+ * the stream, and streams that share a link do not fill it once each. Initially all zero. */
+struct flow_stream {
+    uint64_t moved_bytes;
+    uint64_t needed_bytes;
+};
+
+/* When a chunk was submitted, and the stream's moved_bytes at that time. */
+struct flow_mark {
+    uint64_t since_us;
+    uint64_t moved_bytes;
+};
+
+/* A chunk of `bytes` has ended well; round_trip_us is from its result. */
+void flow_stream_moved(struct flow_stream *stream, struct flow_mark mark, uint64_t now_us,
+                       uint64_t bytes, uint32_t round_trip_us);
+/* At least FLOW_FIRST_BYTES, unless most_bytes is less. */
+uint64_t flow_stream_bytes(const struct flow_stream *stream, uint64_t most_bytes);
 
 #endif

@@ -87,7 +87,8 @@ struct catena_options {
     size_t struct_size;    /* sizeof(struct catena_options): lets the struct grow */
     const char *masters;   /* "host:port,host:port,..."; NULL: environment CATENA_MASTERS */
     uint32_t timeout_ms;   /* default deadline of an operation; 0 = 30,000 */
-    uint32_t window_bytes; /* in flight per stream; 0 = 8 MiB. Bounds a stream's memory */
+    uint32_t window_bytes; /* in flight per stream, at most; 0 = 16 MiB. Bounds a stream's memory.
+                              It takes more than 4 MiB only where the link's delay calls for that */
     uint32_t requests_max; /* in flight per client; 0 = 1,024. More block (or get CATENA_BUSY if
                               async) */
     /* Where callbacks run: after those of one round. Who hands results over to other threads can

@@ -255,6 +255,7 @@ static void handle_event(struct catena_client *client, struct transport_event *n
     case LINKS_UP:
         event.kind = CL_EVENT_PEER_UP;
         event.features = network->message.u.hello.features;
+        event.is_local = network->is_local;
         (void)step(client, &event, true);
         break;
     case LINKS_DOWN:

@@ -181,6 +181,8 @@ static void client_item(struct sim_process *process, struct sim_item *item)
     case SIM_ITEM_UP:
         event.kind = CL_EVENT_PEER_UP;
         event.features = item->hello.features;
+        /* R180: the first client has no node on its host, and the others have every third. */
+        event.is_local = process->id > 1 && item->link % 3 == process->id % 3;
         break;
     case SIM_ITEM_DOWN:
         event.kind = CL_EVENT_PEER_DOWN;

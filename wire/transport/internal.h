@@ -265,6 +265,8 @@ void dial_free(struct dial *dial);
 /* listen.c */
 /* "10.0.0.7:4711" at the other end; "": not known. */
 void conn_name_origin(const struct conn *conn, char *out, size_t size);
+/* The other end has an address of this host. */
+bool conn_is_local(const struct conn *conn);
 /* Under transport.lock: keeps a descriptor back again, accepts again after a rest. */
 void listener_resume(struct listener *listener);
 /* Under transport.lock. False: nothing to tell now. */

@@ -1,5 +1,6 @@
 #include <arpa/inet.h>
 #include <fcntl.h>
+#include <string.h>
 #include <sys/resource.h>
 #include <unistd.h>
 
@@ -25,6 +26,22 @@ void conn_name_origin(const struct conn *conn, char *out, size_t size)
     else if (from.s_family == NNG_AF_INET6 &&
              inet_ntop(AF_INET6, from.s_in6.sa_addr, host, sizeof host) != NULL)
         text_format(out, size, "[%s]:%u", host, ntohs(from.s_in6.sa_port));
+}
+
+/* Linux connects to one of its own addresses from that same address, except for further addresses
+ * of a subnet that it already has one in. Those count as remote, unless they are loopback. */
+bool conn_is_local(const struct conn *conn)
+{
+    nng_sockaddr here;
+    nng_sockaddr there;
+    if (nng_stream_get_addr(conn->stream, NNG_OPT_LOCADDR, &here) != 0 ||
+        nng_stream_get_addr(conn->stream, NNG_OPT_REMADDR, &there) != 0)
+        return false;
+    if (there.s_family == NNG_AF_INET)
+        return here.s_in.sa_addr == there.s_in.sa_addr ||
+               ntohl(there.s_in.sa_addr) >> IN_CLASSA_NSHIFT == IN_LOOPBACKNET;
+    return there.s_family == NNG_AF_INET6 &&
+           memcmp(here.s_in6.sa_addr, there.s_in6.sa_addr, sizeof there.s_in6.sa_addr) == 0;
 }
 
 static int take_spare(void)

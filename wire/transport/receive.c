@@ -146,6 +146,7 @@ static bool take_hello(struct conn *conn, struct wire_message *message)
     event->conn = conn->id;
     event->tag = conn->tag;
     event->is_dialed = conn->is_dialed;
+    event->is_local = conn->is_dialed && conn_is_local(conn);
     if (conn->is_dialed)
         text_format(event->text, sizeof event->text, "the server at this address is %s %u",
                     message->u.hello.role == WIRE_ROLE_MASTER ? "master" : "node",

@@ -59,6 +59,7 @@ struct transport_event {
     bool is_dialed;
     bool refused;        /* connection refused by the host */
     bool is_tls;         /* FAILED: it had got to the peer, and spoke TLS */
+    bool is_local;       /* OPENED, dialed: the connection does not leave this host */
     bool is_proven;      /* OPENED, MESSAGE: by a certificate, for the role below */
     uint8_t role;        /* enum certificate_role */
     uint32_t number;     /* of that master or node */

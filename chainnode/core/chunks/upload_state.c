@@ -1,10 +1,12 @@
 #include "chainnode/core/chunks/upload_state.h"
 
+#include "base/planted.h"
 #include "chainnode/core/format/rows_codec.h"
 #include "chainnode/core/state/effects.h"
 #include "chainnode/core/state/index.h"
 
-/* Publishing: every chunk is there, and they are the ones that the client means. */
+/* Publishing: every chunk is there, and they are the ones that the client means. Chunks that are
+ * not committed yet count, because they precede this entry in the log (R181). */
 enum err cn_check_upload(struct cn_core *core, const struct cn_chain *chain,
                          const struct cn_update *update, const struct cn_staged *staged)
 {
@@ -16,8 +18,9 @@ enum err cn_check_upload(struct cn_core *core, const struct cn_chain *chain,
     }
     if (!upload.is_open || upload.bucket != update->bucket || !slice_equal(upload.key, update->key))
         err = ERR_UPLOAD_GONE;
-    else if (upload.count != staged->chunk_count || upload.bytes != staged->size ||
-             upload.chunk_bytes != staged->chunk_bytes)
+    else if ((upload.count != staged->chunk_count || upload.bytes != staged->size ||
+              upload.chunk_bytes != staged->chunk_bytes) &&
+             !PLANTED(R181_CHUNKS_NOT_COUNTED))
         err = ERR_UPLOAD_ORDER;
     cn_upload_state_release(&upload);
     return err;

@@ -12,6 +12,7 @@ struct peer {
     uint64_t incarnation;   /* at the other end of the dialed connection; 0: it is no node */
     uint64_t accepted_conn; /* the one that it last sent on; 0: none */
     bool has_return_path;   /* its release reads what comes back on that connection */
+    bool is_local;          /* it runs on this host */
     bool is_behind;         /* the dialed connection was behind lately */
     uint64_t share_bytes;   /* what other messages have added to its full queue */
     uint64_t share_until;   /* that count starts over when the connection has sent so many bytes */
@@ -43,7 +44,7 @@ void peers_free(struct peers *peers)
     mem_free(peers);
 }
 
-void peers_dialed(struct peers *peers, uint32_t node, const struct wire_hello *hello)
+void peers_dialed(struct peers *peers, uint32_t node, const struct wire_hello *hello, bool is_local)
 {
     struct peer *peer = map_get(&peers->by_node, node);
     if (peer == NULL) {
@@ -52,6 +53,13 @@ void peers_dialed(struct peers *peers, uint32_t node, const struct wire_hello *h
     }
     peer->incarnation = hello->role == WIRE_ROLE_NODE && hello->id == node ? hello->incarnation : 0;
     peer->share_until = 0;
+    peer->is_local = is_local;
+}
+
+bool peers_is_remote(const struct peers *peers, uint32_t node)
+{
+    const struct peer *peer = map_get(&peers->by_node, node);
+    return peer != NULL && !peer->is_local;
 }
 
 void peers_received(struct peers *peers, uint32_t node, uint64_t conn, uint32_t features)

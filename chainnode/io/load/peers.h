@@ -18,7 +18,10 @@ struct peers *peers_new(struct transport *transport, struct links *links);
 void peers_free(struct peers *peers);
 
 /* The connection that this node dialed has opened; `hello` is the peer's. */
-void peers_dialed(struct peers *peers, uint32_t node, const struct wire_hello *hello);
+void peers_dialed(struct peers *peers, uint32_t node, const struct wire_hello *hello,
+                  bool is_local);
+/* The last connection to that node led to another host. */
+bool peers_is_remote(const struct peers *peers, uint32_t node);
 /* A message has arrived on a connection that the peer dialed. */
 void peers_received(struct peers *peers, uint32_t node, uint64_t conn, uint32_t features);
 /* The peer has left the cluster. */

@@ -123,6 +123,20 @@ static bool reaches_head(struct cl_core *core, struct op *op, const struct cl_ro
     return row->members_count == 0 || reach(core, op, row->members[0].node) != NULL;
 }
 
+/* False: it waits for the chunk before it, or it is the commit of an upload that has failed. A
+ * commit that may have run is still sent again, to learn its outcome. */
+static bool is_in_order(struct cl_core *core, struct op *op, const struct cl_row *row)
+{
+    if (op->verdict != ERR_OK && op->unsettled == 0) {
+        op_fail(core, op, op->verdict);
+        return false;
+    }
+    if (upload_may_send(op, row->members[0].node))
+        return true;
+    op_wait(op, OP_WAIT_ORDER);
+    return false;
+}
+
 static void advance_keyed(struct cl_core *core, struct op *op)
 {
     if (!op->is_routed) {
@@ -140,17 +154,14 @@ static void advance_keyed(struct cl_core *core, struct op *op)
     }
     if (op->in.is_probe && !reaches_head(core, op, row))
         return;
+    if (op->upload != NULL && !is_in_order(core, op, row))
+        return;
     if (op_has_session(op) && !session_number(core, op))
         return;
     if (op->in.kind == CL_OP_TXN_STEP && !step_is_due(core, op))
         return;
     reader_choose(core, op);
-    uint32_t target = route_target(core, op);
-    if (op->in.kind == CL_OP_STAGE && !upload_may_stage(op, target)) {
-        op_wait(op, OP_WAIT_ORDER);
-        return;
-    }
-    struct peer *peer = reach(core, op, target);
+    struct peer *peer = reach(core, op, route_target(core, op));
     uint32_t part =
         (op->chain << 8) | op->in.txn_step; /* a split or an abort changes the message */
     if (peer == NULL || !may_send(core, op, peer, part))
@@ -165,8 +176,8 @@ static void advance_keyed(struct cl_core *core, struct op *op)
     else
         update_fill(core, op, row, &message);
     request_send(core, op, peer, row->epoch, part, &message);
-    if (op->in.kind == CL_OP_STAGE)
-        upload_release_next_stage(core, op);
+    if (op->upload != NULL)
+        upload_sent(core, op);
 }
 
 /* An unreachable holder is not waited for: the read uses parity instead. */
@@ -212,6 +223,7 @@ static void advance_chunk(struct cl_core *core, struct op *op)
     struct wire_message message = {0};
     get_fill(core, op, row, &message);
     request_send(core, op, peer, row->epoch, op->chain, &message);
+    reader_count_chunk(core, peer, op);
 }
 
 static void advance_changes(struct cl_core *core, struct op *op)
@@ -329,6 +341,8 @@ void op_submit(struct cl_core *core, const struct cl_submit *submit)
     }
     if (submit->kind == CL_OP_STAGE)
         upload_enter(core, op);
+    else if (submit->chunk_count != 0 && submit->kind == CL_OP_PUT)
+        upload_follow(core, op);
     else if (submit->kind == CL_OP_CHUNK && submit->coded != NULL)
         stripe_submit(core, op);
 }

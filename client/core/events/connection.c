@@ -22,13 +22,14 @@ static bool waits_for(const struct cl_core *core, const struct op *op, const str
     return op_asks_leader(op) == ((peer->id & CL_PEER_MASTER) != 0);
 }
 
-void connection_up(struct cl_core *core, uint32_t id, uint32_t features)
+void connection_up(struct cl_core *core, uint32_t id, uint32_t features, bool is_local)
 {
     struct peer *peer = peer_find(core, id);
     if (peer == NULL || peer->is_up)
         return;
     peer->is_up = true;
     peer->features = features;
+    peer->is_local = is_local;
     peer->has_failed = false;
     peer->down_text[0] = '\0';
     LIST_FOREACH (node, &core->ops) {

@@ -7,6 +7,7 @@
 #include "client/core/outcome/retry.h"
 #include "client/core/routing/holder.h"
 #include "client/core/state/map.h"
+#include "client/core/state/peer.h"
 #include "client/core/state/stripe.h"
 #include "wire/version_id.h"
 
@@ -166,6 +167,7 @@ void get_receive_chunk(struct cl_core *core, struct request *request,
         refuse_answer(core, request, ERR_CORRUPT, "the chunk does not match its checksum");
         return;
     }
+    result.round_trip_us = flow_round_trip_us(&request->peer->windows[WINDOW_CHUNKS_IN].flow);
     op_end(core, op, &result, message->payload);
 }
 

@@ -9,6 +9,7 @@
 #include "client/core/send/request.h"
 #include "client/core/send/window.h"
 #include "client/core/state/backoff.h"
+#include "client/core/state/peer.h"
 
 /* With the backoff between them, about two seconds: enough to redial a holder that has restarted.
  * Rounds are counted instead of time, so that an outage of the chain does not use them up. */
@@ -149,10 +150,18 @@ static bool deliver(struct cl_core *core, struct op *op)
     if (!stripe_join(op->stripe, &range))
         return false;
     const struct source *source;
-    for (unsigned i = 0; (source = stripe_source(op->stripe, i)) != NULL; i++)
+    uint32_t farthest_us = 0;
+    for (unsigned i = 0; (source = stripe_source(op->stripe, i)) != NULL; i++) {
+        const struct peer *peer = peer_find(core, source->node);
+        uint32_t trip_us =
+            peer == NULL ? 0 : flow_round_trip_us(&peer->windows[WINDOW_CHUNKS_IN].flow);
         if (source->is_late)
             holder_overtaken(core, source->node);
+        else if (trip_us > farthest_us)
+            farthest_us = trip_us;
+    }
     const struct cl_result result = {.err = ERR_OK,
+                                     .round_trip_us = 2 * farthest_us, /* the stub comes first */
                                      .checksum = op->stripe->stub.checksum,
                                      .offset = range.offset,
                                      .size = range.length,

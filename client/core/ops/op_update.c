@@ -1,10 +1,14 @@
 #include "client/core/ops/op_update.h"
 
 #include "base/contract.h"
+#include "base/planted.h"
 #include "client/core/outcome/finish.h"
 #include "client/core/outcome/retry.h"
+#include "client/core/send/request.h"
 #include "client/core/send/session.h"
 #include "client/core/state/map.h"
+#include "client/core/state/peer.h"
+#include "client/core/state/upload.h"
 #include "wire/version_id.h"
 
 /* Other metadata for one version. */
@@ -241,6 +245,18 @@ static void take_current(const struct op *op, struct origin current, struct cl_r
     }
 }
 
+/* R181: the head has logged that chunks were missing. That is the outcome of every copy with this
+ * number, so none of them has an effect, and the commit begins again with another. */
+static void commit_again(struct cl_core *core, struct op *op)
+{
+    request_free_all(core, op);
+    if (!PLANTED(R181_NUMBER_KEPT))
+        session_leave(core, op);
+    op->unsettled = 0;
+    op->upload->phase = COMMIT_WAITS;
+    op_wake(core, op);
+}
+
 void update_receive(struct cl_core *core, struct request *request,
                     const struct wire_updated *updated)
 {
@@ -248,10 +264,15 @@ void update_receive(struct cl_core *core, struct request *request,
     enum err outcome = update_outcome(updated);
     map_note_epoch(core, updated->chain, updated->epoch);
     /* Whether it came too early, or too late, retry.c knows from the chunks before it. */
-    bool is_early =
-        (outcome == ERR_UPLOAD_ORDER || outcome == ERR_UPLOAD_GONE) && op->in.kind == CL_OP_STAGE;
+    bool lacks_chunks = outcome == ERR_UPLOAD_ORDER || outcome == ERR_UPLOAD_GONE;
+    bool is_early = lacks_chunks && op->in.kind == CL_OP_STAGE;
     if (outcome == ERR_SESSION_EXPIRED || outcome == ERR_OUTCOME_UNKNOWN || is_early) {
         retry_refused(core, request, outcome, slice_of(NULL, 0), false);
+        return;
+    }
+    if (lacks_chunks && op->upload != NULL && op->upload->phase == COMMIT_EARLY &&
+        !PLANTED(R181_EARLY_OUTCOME_FINAL)) {
+        commit_again(core, op);
         return;
     }
     struct cl_result result = {
@@ -263,5 +284,7 @@ void update_receive(struct cl_core *core, struct request *request,
     take_current(op, updated->current, &result);
     if (op->in.kind == CL_OP_PUT)
         update_describe_value(&op->in, &result);
+    else if (op->in.kind == CL_OP_STAGE)
+        result.round_trip_us = flow_round_trip_us(&request->peer->windows[WINDOW_CHUNKS_OUT].flow);
     op_end(core, op, &result, NULL);
 }

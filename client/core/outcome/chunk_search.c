@@ -2,6 +2,7 @@
 
 #include "client/core/outcome/finish.h"
 #include "client/core/routing/ask.h"
+#include "client/core/routing/reader.h"
 #include "client/core/send/split.h"
 #include "client/core/state/backoff.h"
 #include "client/core/state/map.h"
@@ -26,32 +27,57 @@ static uint32_t place_of(const struct cl_row *row, uint32_t node)
     return place;
 }
 
-struct peer *chunk_choose(struct cl_core *core, struct op *op, const struct cl_row *row)
+/* Of the connected replicas that are not in `excluded`. Those that could be better are dialed. */
+static struct peer *best_of(struct cl_core *core, const struct op *op, const struct cl_row *row,
+                            uint32_t excluded)
 {
-    struct peer *again = NULL;
-    uint32_t again_bit = 0;
-    begin_row(op, row);
+    /* The tail is the first to know how a chunk is stored now. */
+    bool wants_stub = op->in.only_asks || op->stripe != NULL;
+    struct peer *best = NULL;
     for (uint32_t i = row->members_count; i-- > 0;) {
-        uint32_t bit = 1u << i;
-        if (((op->damaged | op->absent) & bit) != 0)
-            continue;
-        struct peer *peer = peer_node(core, row->members[i].node);
+        struct peer *peer =
+            (excluded & (1u << i)) != 0 ? NULL : peer_node(core, row->members[i].node);
         if (peer == NULL || !peer_want(core, peer))
             continue;
-        if ((op->asked & bit) == 0) {
-            op->asked |= bit;
-            return peer;
-        }
-        if (again == NULL) {
-            again = peer;
-            again_bit = bit;
-        }
+        if (best == NULL || reader_is_better(core, row, peer, best))
+            best = peer;
+        if (wants_stub ||
+            (best->is_local && !row->any_replica && core->now_us >= best->silent_until_us))
+            break;
     }
-    if (again != NULL) {
-        op->asked = again_bit;
+    return best;
+}
+
+/* It has waited in the window of this replica, and would begin again at the end of another. */
+static struct peer *keep_turn(const struct cl_core *core, const struct op *op,
+                              const struct cl_row *row, uint32_t excluded)
+{
+    uint32_t place = place_of(row, op->target);
+    if (!op->has_turn || place == row->members_count || (excluded & (1u << place)) != 0)
+        return NULL;
+    struct peer *peer = peer_find(core, op->target);
+    return peer != NULL && peer->is_up && row->any_replica ? peer : NULL;
+}
+
+struct peer *chunk_choose(struct cl_core *core, struct op *op, const struct cl_row *row)
+{
+    begin_row(op, row);
+    uint32_t refused = op->damaged | op->absent;
+    struct peer *peer = keep_turn(core, op, row, refused | op->asked);
+    if (peer == NULL)
+        peer = best_of(core, op, row, refused | op->asked);
+    if (peer == NULL) {
+        peer = best_of(core, op, row, refused);
+        if (peer == NULL)
+            return NULL;
+        op->asked = 0;
         op->tries++;
     }
-    return again;
+    op->asked |= 1u << place_of(row, peer->id);
+    const struct peer *tail = peer_find(core, row->members[row->members_count - 1].node);
+    bool spares_tail = op->attempts == 0 && tail != NULL && tail != peer && tail->is_up;
+    op->reader = spares_tail ? peer->id : 0;
+    return peer;
 }
 
 bool chunk_wants(const struct cl_core *core, const struct op *op, const struct peer *peer)

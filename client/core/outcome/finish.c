@@ -14,7 +14,7 @@
 #include "client/core/state/upload.h"
 
 /* Out of every list but the grave, which keeps its memory until the effects were executed. */
-static void detach(struct cl_core *core, struct op *op)
+static void detach(struct cl_core *core, struct op *op, enum err err)
 {
     request_free_all(core, op);
     list_remove(&op->ready);
@@ -23,7 +23,7 @@ static void detach(struct cl_core *core, struct op *op)
     core->ops_count--;
     op->state = OP_ENDED;
     session_leave(core, op);
-    upload_leave(core, op);
+    upload_leave(core, op, err);
     if (op->steps_open > 0)
         fence_abandon(core, op);
     if (op->group != NULL && op->group->op == op)
@@ -59,7 +59,7 @@ static void end_one(struct cl_core *core, struct op *op, const struct cl_result 
                     struct buf *payload)
 {
     PRE(op->state != OP_ENDED);
-    detach(core, op);
+    detach(core, op, result->err);
     if (result->err == ERR_OK && op->in.kind != CL_OP_TIMER)
         backoff_earn(core);
     switch (op->internal) {
@@ -145,6 +145,6 @@ void op_bury(struct cl_core *core)
 void op_release_all(struct cl_core *core)
 {
     while (!list_is_empty(&core->ops))
-        detach(core, CONTAINER_OF(core->ops.next, struct op, node));
+        detach(core, CONTAINER_OF(core->ops.next, struct op, node), ERR_CANCELLED);
     op_bury(core);
 }

@@ -58,6 +58,8 @@ static void turn_away(struct cl_core *core, struct op *op)
 {
     if (op_asks_leader(op) && core->leader != NULL && core->leader->id == op->target)
         core->leader = NULL;
+    if (op->in.kind == CL_OP_CHUNK && op->reader != 0)
+        reader_chunk_is_late(core, op);
     (void)reader_failed(core, op, ERR_TIMEOUT);
 }
 

@@ -89,8 +89,7 @@ static enum verdict judge(const struct op *op, enum err err, bool has_newer_row)
          * once the chunks before are staged either of these is final. */
         if (op->is_behind_gap)
             return VERDICT_RETRY;
-        return op->upload != NULL && op->upload_node.previous != &op->upload->ops ? VERDICT_RETRY
-                                                                                  : VERDICT_END;
+        return op->upload != NULL && upload_chunk_before(op) != NULL ? VERDICT_RETRY : VERDICT_END;
     default:
         return VERDICT_END;
     }

@@ -1,10 +1,12 @@
 #include "client/core/routing/reader.h"
 
 #include "base/hash.h"
+#include "base/planted.h"
 #include "client/core/state/peer.h"
 
 enum {
-    COUNTED = 16384, /* reads after which what was counted is worth half */
+    COUNTED = 16384,    /* reads after which what was counted is worth half */
+    READ_BYTES = 16384, /* so many bytes of a chunk count as one more read */
     SILENT_US = 1000000,
     UPDATED_US = 20000, /* a key that was being updated is left to its tail for so long */
 };
@@ -97,4 +99,46 @@ bool reader_failed(struct cl_core *core, struct op *op, enum err err)
         *updated_us(core, op) = core->now_us + UPDATED_US;
     op->reader = 0;
     return op->wants_tail;
+}
+
+/* ---- chunks ---- */
+
+static bool has_queue(const struct peer *peer)
+{
+    return !list_is_empty(&peer->windows[WINDOW_CHUNKS_IN].ops);
+}
+
+bool reader_is_better(const struct cl_core *core, const struct cl_row *row,
+                      const struct peer *other, const struct peer *later)
+{
+    bool is_later_silent = core->now_us < later->silent_until_us;
+    if (is_later_silent != (core->now_us < other->silent_until_us))
+        return is_later_silent;
+    if (other->is_local != later->is_local)
+        return other->is_local;
+    if (!row->any_replica)
+        return false;
+    if (has_queue(other) != has_queue(later))
+        return has_queue(later);
+    return later->reads_sent > other->reads_sent + core->options.reads_lead;
+}
+
+void reader_count_chunk(struct cl_core *core, struct peer *peer, const struct op *op)
+{
+    uint32_t reads =
+        (uint32_t)(op->in.range.length != 0 ? op->in.range.length : op->in.size) / READ_BYTES;
+    peer->reads_sent += reads;
+    core->reads_counted += reads;
+    reader_count(core, peer);
+}
+
+/* For as long as the unanswered requests keep their shares of its window (send/window.h). */
+void reader_chunk_is_late(struct cl_core *core, struct op *op)
+{
+    struct peer *peer = peer_find(core, op->reader);
+    if (peer == NULL || PLANTED(R180_SILENT_ASKED_AGAIN))
+        return;
+    peer->silent_until_us = core->now_us + core->options.attempt_bulk_us;
+    LIST_FOREACH_SAFE (node, &peer->windows[WINDOW_CHUNKS_IN].ops)
+        op_wake(core, CONTAINER_OF(node, struct op, window_node));
 }

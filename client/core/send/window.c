@@ -4,6 +4,7 @@
 #include "client/core/routing/route.h"
 #include "client/core/state/effects.h"
 #include "client/core/state/peer.h"
+#include "client/core/state/upload.h"
 
 enum { PAUSE_MAX_US = 2000000, AVERAGED_VALUES = 4 };
 enum { SLOW_CHUNK_US = 1000000, FAIR_TURN_EVERY = 4 };
@@ -353,8 +354,20 @@ static bool excuses_upload(const struct cl_core *core, struct op *op)
     return true;
 }
 
+/* R181. The chunk has a deadline of its own, which was looked at first. */
+static bool excuses_commit(const struct cl_core *core, struct op *op)
+{
+    const struct op *chunk = op->upload == NULL ? NULL : upload_chunk_before(op);
+    if (chunk == NULL || op->verdict != ERR_OK || chunk->in.deadline_us <= core->now_us)
+        return false;
+    op->in.deadline_us = chunk->in.deadline_us;
+    return true;
+}
+
 bool window_excuses(struct cl_core *core, struct op *op)
 {
+    if (is_commit(op) && excuses_commit(core, op))
+        return true;
     if (op->state == OP_WAIT_WINDOW || op->state == OP_WAIT_ORDER)
         return excuses_turn(core, op) || excuses_upload(core, op);
     return op->state == OP_WAIT_ANSWER && (is_chunk(op) || is_commit(op)) &&

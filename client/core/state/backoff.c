@@ -5,6 +5,7 @@
 
 enum {
     CL_READER_US = 200000, /* the tail is asked when another member has not answered for so long */
+    CL_CHUNK_READER_US = 500000, /* the same for a chunk: below the time of a failover */
 };
 
 enum {
@@ -21,7 +22,7 @@ static uint64_t doubled(uint64_t us, uint32_t times)
 uint64_t backoff_attempt_us(const struct cl_core *core, const struct op *op)
 {
     if (op->reader != 0 && core->options.attempt_us > CL_READER_US)
-        return CL_READER_US;
+        return op->in.kind == CL_OP_CHUNK ? CL_CHUNK_READER_US : CL_READER_US;
     bool is_bulk =
         op->in.kind == CL_OP_STAGE || op->in.kind == CL_OP_CHUNK || op->in.kind == CL_OP_FRAGMENT;
     uint64_t base = is_bulk ? core->options.attempt_bulk_us : core->options.attempt_us;

@@ -113,7 +113,8 @@ struct op {
     uint32_t steps_open;
     struct group *group;   /* of a transaction or multi-get, and of its steps */
     struct txn_body *body; /* TXN_STEP */
-    enum err verdict; /* BUCKET_DELETE: what to report after REVERT; FENCE: the first failure */
+    enum err verdict; /* BUCKET_DELETE: what to report after REVERT; FENCE: the first failure; PUT:
+                         that of a chunk which it followed */
     enum err last_err;
     bool has_words;    /* last_reason quotes more than the error's own sentence */
     bool is_explained; /* last_reason is the whole explanation of the failure */

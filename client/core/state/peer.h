@@ -40,6 +40,7 @@ struct peer {
     char address[BOUND_ADDRESS_BYTES + 1];
     bool is_dialed; /* a PEER effect is in force */
     bool is_up;
+    bool is_local;     /* it ran on this host when it was last up */
     uint32_t features; /* while it is up */
     bool has_failed;   /* at least one attempt since the last success failed */
     char down_text[160];

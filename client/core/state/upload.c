@@ -24,11 +24,22 @@ void upload_enter(struct cl_core *core, struct op *op)
     list_append(&upload->ops, &op->upload_node);
 }
 
-static struct op *stage_before(const struct op *op)
+void upload_follow(struct cl_core *core, struct op *op)
 {
-    if (op->upload_node.previous == &op->upload->ops)
-        return NULL;
-    return CONTAINER_OF(op->upload_node.previous, struct op, upload_node);
+    struct upload *upload = map_get(&core->uploads, upload_key(op));
+    if (upload == NULL || upload->commit != NULL)
+        return;
+    upload->commit = op;
+    upload->phase = COMMIT_FOLLOWS;
+    op->upload = upload;
+}
+
+struct op *upload_chunk_before(const struct op *op)
+{
+    const struct upload *upload = op->upload;
+    struct list_node *before =
+        op == upload->commit ? upload->ops.previous : op->upload_node.previous;
+    return before == &upload->ops ? NULL : CONTAINER_OF(before, struct op, upload_node);
 }
 
 static struct op *stage_after(const struct op *op)
@@ -38,25 +49,60 @@ static struct op *stage_after(const struct op *op)
     return CONTAINER_OF(op->upload_node.next, struct op, upload_node);
 }
 
-void upload_leave(struct cl_core *core, struct op *op)
+static void release_next(struct cl_core *core, const struct op *stage)
+{
+    struct op *next = stage_after(stage);
+    if (next == NULL)
+        next = stage->upload->commit;
+    if (next != NULL && next->state == OP_WAIT_ORDER)
+        op_wake(core, next);
+}
+
+static void tell_commit(struct cl_core *core, struct op *commit, const struct op *stage,
+                        enum err err)
+{
+    /* An earlier request with the same token may have filled the quota: the commit finds out. */
+    bool goes_on = err == ERR_OK || (err == ERR_QUOTA && !id128_is_none(commit->in.token));
+    if (commit->verdict != ERR_OK)
+        return;
+    if (goes_on) { /* its own time begins when the last chunk ends */
+        if (commit->in.deadline_us < core->now_us + commit->patience_us)
+            commit->in.deadline_us = core->now_us + commit->patience_us;
+        return;
+    }
+    commit->verdict = err;
+    op_note_reason(commit, stage->last_err, "%s", stage->last_reason);
+    if (commit->state == OP_WAIT_ORDER)
+        op_wake(core, commit);
+}
+
+void upload_leave(struct cl_core *core, struct op *op, enum err err)
 {
     struct upload *upload = op->upload;
     if (upload == NULL)
         return;
-    upload_release_next_stage(core, op);
-    list_remove(&op->upload_node);
+    if (op == upload->commit) {
+        upload->commit = NULL;
+    } else {
+        if (upload->commit != NULL)
+            tell_commit(core, upload->commit, op, err);
+        release_next(core, op);
+        list_remove(&op->upload_node);
+    }
     op->upload = NULL;
-    if (list_is_empty(&upload->ops)) {
+    if (list_is_empty(&upload->ops) && upload->commit == NULL) {
         (void)map_remove(&core->uploads, upload->key);
         mem_free(upload);
     }
 }
 
-bool upload_may_stage(const struct op *op, uint32_t target)
+bool upload_may_send(const struct op *op, uint32_t target)
 {
-    const struct op *before = stage_before(op);
-    return before == NULL ||
-           (before->state == OP_WAIT_ANSWER && before->target == target && !before->is_behind_gap);
+    const struct op *before = upload_chunk_before(op);
+    if (before == NULL || op->verdict != ERR_OK)
+        return true;
+    return before->state == OP_WAIT_ANSWER && before->target == target && !before->is_behind_gap &&
+           (op != op->upload->commit || op->upload->phase != COMMIT_WAITS);
 }
 
 /* Go back: the head refuses a gap, so what follows a failed chunk is sent after it, in order. */
@@ -70,9 +116,10 @@ void upload_hold_later_stages(struct op *op)
     }
 }
 
-void upload_release_next_stage(struct cl_core *core, struct op *op)
+void upload_sent(struct cl_core *core, struct op *op)
 {
-    struct op *next = stage_after(op);
-    if (next != NULL && next->state == OP_WAIT_ORDER)
-        op_wake(core, next);
+    if (op != op->upload->commit)
+        release_next(core, op);
+    else if (upload_chunk_before(op) != NULL)
+        op->upload->phase = COMMIT_EARLY;
 }

@@ -9,10 +9,10 @@
  * beginning. If the object is replaced and its chunks are purged meanwhile, reading fails; it never
  * mixes two versions. Whoever reads a whole piece also checks the checksum of the piece.
  *
- * Memory: at most window_bytes of chunks asked or waiting to be read, the one being read (and the
- * one before, while its last bytes are lent), and 56 bytes for each piece. If many transfers run it
- * is less (memory.h); a reader that stands still gives all of it back, and the chunk that it was in
- * is asked for again. */
+ * Memory: the stream's window (flow.h) of chunks asked or waiting to be read, the one being read
+ * (and the one before, while its last bytes are lent), and 56 bytes for each piece. If many
+ * transfers run it is less (memory.h); a reader that stands still gives all of it back, and the
+ * chunk that it was in is asked for again. */
 #include "client/io/objects/download.h"
 
 #include <stdlib.h>
@@ -21,6 +21,7 @@
 #include "base/contract.h"
 #include "base/hash.h"
 #include "base/system/condition.h"
+#include "client/core/flow.h"
 #include "client/io/call.h"
 #include "client/io/client.h"
 #include "client/io/engine.h"
@@ -75,6 +76,7 @@ struct download {
     pthread_cond_t is_changed;
     struct fetch **ring; /* `window` of them: number % window */
     uint32_t under_way;
+    struct flow_stream flow;
     uint64_t asked;   /* bytes of the chunks in the ring */
     uint64_t counted; /* of this download, in client->memory */
     enum err err;
@@ -91,6 +93,7 @@ struct fetch {
     struct call call;
     struct download *download;
     uint64_t number;
+    struct flow_mark mark;
     bool is_done;
     bool is_dropped;                             /* nobody waits for it any more */
     struct buf *spans[BOUND_DATA_FRAGMENTS + 1]; /* up to a NULL; several if the chunk is coded */
@@ -217,12 +220,17 @@ static uint32_t window_of(const struct download *download, const struct cl_resul
 {
     if (wire_is_appended(object->multi))
         return WINDOW_GROWN_CHUNKS;
+    if (download->tail != NULL || download->pieces_count == 0)
+        return 1;
     uint32_t chunk_bytes = 1;
     for (uint32_t i = 0; i < download->pieces_count; i++)
         if (download->pieces[i].chunk_bytes > chunk_bytes)
             chunk_bytes = download->pieces[i].chunk_bytes;
     uint32_t window = download->client->window_bytes / chunk_bytes;
-    if (window == 0 || download->tail != NULL)
+    const struct piece *last = &download->pieces[download->pieces_count - 1];
+    if (window > last->first + chunks_of(last))
+        window = (uint32_t)last->first + chunks_of(last);
+    if (window == 0)
         return 1;
     return window > WINDOW_CHUNKS_MAX ? WINDOW_CHUNKS_MAX : window;
 }
@@ -377,6 +385,8 @@ static void fetch_done(struct call *call, const struct call_end *end)
     pthread_mutex_lock(&download->client->mutex);
     fetch->is_done = true;
     fetch->offset = end->result->offset;
+    flow_stream_moved(&download->flow, fetch->mark, engine_now_us(), end->result->size,
+                      end->result->round_trip_us);
     if (fetch->is_dropped)
         fetch_free(fetch);
     else if (end->result->err != ERR_OK)
@@ -430,6 +440,7 @@ static void ask(struct download *download, const struct piece *piece, struct fet
     };
     pthread_mutex_lock(&download->client->mutex);
     *slot = fetch;
+    fetch->mark = (struct flow_mark){engine_now_us(), download->flow.moved_bytes};
     download->under_way++;
     download->asked += fetch->call.submit.size;
     count(download);
@@ -445,7 +456,8 @@ static bool may_ask(struct download *download, uint64_t bytes, bool may_block)
     uint64_t until_us = 0;
     pthread_mutex_lock(&client->mutex);
     bool is_first = download->counted == 0;
-    bool fits = download->asked == 0 || download->asked + bytes <= client->window_bytes;
+    bool fits = download->asked == 0 ||
+                download->asked + bytes <= flow_stream_bytes(&download->flow, client->window_bytes);
     bool may = fits && memory_may_download(&client->memory, download->counted, bytes);
     while (!may && is_first && may_block) {
         if (until_us == 0)

@@ -1,10 +1,11 @@
 /* A large value on its way in: cut into chunks that are staged in order with a window, then
- * published by one PUT: as an object, or as a part of a multipart upload. Small values never get
- * here by catena_put; a stream whose value turns out to be small becomes one inline PUT. A part is
- * always staged: an object names its chunks, so that completing copies nothing.
+ * published by one PUT right behind them (R181): as an object, or as a part of a multipart upload.
+ * Small values never get here by catena_put; a stream whose value turns out to be small becomes one
+ * inline PUT. A part is always staged: an object names its chunks, so that completing copies
+ * nothing.
  *
- * Memory: at most window_bytes of chunks under way plus the one being filled, and less if many
- * transfers run (memory.h). */
+ * Memory: the stream's window (flow.h) of chunks under way plus the one being filled, and less if
+ * many transfers run (memory.h). */
 #include "client/io/objects/upload.h"
 
 #include <stdlib.h>
@@ -12,6 +13,7 @@
 
 #include "base/contract.h"
 #include "base/hash.h"
+#include "client/core/flow.h"
 #include "client/io/call.h"
 #include "client/io/client.h"
 #include "client/io/engine.h"
@@ -39,7 +41,9 @@ struct upload {
     struct list_node stages; /* struct stage.node: under way */
     uint64_t bytes_under_way;
     uint64_t bytes_ahead; /* as counted in client->memory */
-    enum err err;         /* first failure */
+    struct flow_stream flow;
+    enum err err;    /* first failure */
+    bool is_decided; /* the chunks that are still under way no longer matter */
     /* The quota has refused a chunk, perhaps because an earlier request with the same token has
      * filled it. Nothing more is staged, and the PUT finds out. `text` has the refusal. */
     bool is_refused;
@@ -59,6 +63,7 @@ struct stage {
     struct call call;
     struct upload *upload;
     struct list_node node;
+    struct flow_mark mark;
     size_t length;
 };
 
@@ -122,11 +127,14 @@ static void stage_done(struct call *call, const struct call_end *end)
     struct upload *upload = stage->upload;
     bool is_async = upload->callback != NULL;
     pthread_mutex_lock(&upload->client->mutex);
-    if (end->result->err != ERR_OK && upload->err == ERR_OK && !upload->is_refused) {
+    if (end->result->err != ERR_OK && upload->err == ERR_OK && !upload->is_refused &&
+        !upload->is_decided) {
         upload->is_refused = end->result->err == ERR_QUOTA && !id128_is_none(call->submit.token);
         upload->err = upload->is_refused ? ERR_OK : end->result->err;
         (void)text_format(upload->text, sizeof upload->text, "%s", end->result->text);
     }
+    flow_stream_moved(&upload->flow, stage->mark, engine_now_us(), stage->length,
+                      end->result->round_trip_us);
     list_remove(&stage->node);
     count(upload, upload->bytes_under_way - stage->length);
     /* With the mutex held: a blocked writer may free the upload right after. */
@@ -146,10 +154,17 @@ static bool is_refused(struct upload *upload)
     return answer;
 }
 
-/* Whether this outcome of the PUT only says that the refused chunks are missing. */
-static bool is_refusal_final(const struct upload *upload, enum err err)
+/* The failure of a chunk that explains this outcome of the PUT, or ERR_OK. `text` has its words. */
+static enum err cause_of(struct upload *upload, enum err outcome)
 {
-    return upload->is_refused && (err == ERR_UPLOAD_GONE || err == ERR_UPLOAD_ORDER);
+    if (outcome == ERR_OK || outcome == ERR_OUTCOME_UNKNOWN)
+        return ERR_OK;
+    pthread_mutex_lock(&upload->client->mutex);
+    bool lacks_refused =
+        upload->is_refused && (outcome == ERR_UPLOAD_GONE || outcome == ERR_UPLOAD_ORDER);
+    enum err cause = lacks_refused ? ERR_QUOTA : upload->err;
+    pthread_mutex_unlock(&upload->client->mutex);
+    return cause;
 }
 
 /* Takes the chunk over. */
@@ -179,6 +194,7 @@ static void stage_chunk(struct upload *upload, struct buf *chunk)
     pthread_mutex_lock(&upload->client->mutex);
     count(upload, upload->bytes_under_way + chunk->length);
     list_append(&upload->stages, &stage->node);
+    stage->mark = (struct flow_mark){engine_now_us(), upload->flow.moved_bytes};
     pthread_mutex_unlock(&upload->client->mutex);
     call_start(upload->client, &stage->call);
 }
@@ -211,7 +227,8 @@ static void stage_filled(struct upload *upload)
 static bool has_room(const struct upload *upload)
 {
     return upload->bytes_under_way == 0 ||
-           (upload->bytes_under_way + upload->chunk_bytes <= upload->client->window_bytes &&
+           (upload->bytes_under_way + upload->chunk_bytes <=
+                flow_stream_bytes(&upload->flow, upload->client->window_bytes) &&
             memory_may_upload_ahead(&upload->client->memory, upload->chunk_bytes));
 }
 
@@ -308,6 +325,7 @@ static void cancel_stages(struct upload *upload)
     uint64_t *numbers = NULL;
     uint32_t count = 0;
     pthread_mutex_lock(&upload->client->mutex);
+    upload->is_decided = true;
     LIST_FOREACH (node, &upload->stages) {
         numbers = mem_realloc(numbers, (count + 1) * sizeof *numbers);
         numbers[count++] = CONTAINER_OF(node, struct stage, node)->call.number;
@@ -320,14 +338,19 @@ static void cancel_stages(struct upload *upload)
     mem_free(numbers);
 }
 
+static void end_stages(struct upload *upload)
+{
+    cancel_stages(upload);
+    pthread_mutex_lock(&upload->client->mutex);
+    while (!list_is_empty(&upload->stages))
+        pthread_cond_wait(&upload->is_changed, &upload->client->mutex);
+    pthread_mutex_unlock(&upload->client->mutex);
+}
+
 void upload_abort(struct upload *upload)
 {
     if (upload->next_index > 0) {
-        cancel_stages(upload);
-        pthread_mutex_lock(&upload->client->mutex);
-        while (!list_is_empty(&upload->stages))
-            pthread_cond_wait(&upload->is_changed, &upload->client->mutex);
-        pthread_mutex_unlock(&upload->client->mutex);
+        end_stages(upload);
         struct wait wait;
         wait_init(&wait, upload->client);
         fill_abort(upload, &wait.call.submit);
@@ -337,20 +360,22 @@ void upload_abort(struct upload *upload)
     upload_free(upload);
 }
 
-/* Everything is staged; what fits inline stays in the chunk. */
-static enum catena_status finish_staging(struct upload *upload)
+/* Submits the last chunk; what fits inline stays in it. */
+static enum catena_status stage_rest(struct upload *upload)
 {
-    if (!is_inline(upload) && upload->chunk != NULL) {
-        enum catena_status status = await(upload, false);
-        if (status == CATENA_OK)
-            stage_filled(upload);
-    }
-    return await(upload, true);
+    if (is_inline(upload))
+        return CATENA_OK;
+    enum catena_status status = await(upload, false);
+    if (status == CATENA_OK && upload->chunk != NULL)
+        stage_filled(upload);
+    return status;
 }
 
 enum catena_status upload_detach(struct upload *upload, struct cl_submit *put)
 {
-    enum catena_status status = finish_staging(upload);
+    enum catena_status status = stage_rest(upload);
+    if (status == CATENA_OK)
+        status = await(upload, true);
     if (status != CATENA_OK)
         return status;
     if (upload->is_refused)
@@ -390,15 +415,16 @@ static bool may_be_unused(const struct upload *upload)
 
 enum catena_status upload_publish(struct upload *upload, struct catena_info *ret_info)
 {
-    enum catena_status status = finish_staging(upload);
+    enum catena_status status = stage_rest(upload);
     struct wait wait;
     wait_init(&wait, upload->client);
     bool may_be_published = false;
     if (status == CATENA_OK) {
         fill_publish(upload, &wait.call.submit);
         enum err err = wait_run(&wait);
-        status = is_refusal_final(upload, err) ? fail_text(CATENA_QUOTA, "%s", upload->text)
-                                               : wait_status(&wait);
+        enum err cause = cause_of(upload, err);
+        status = cause != ERR_OK ? fail_text(status_of_err(cause), "%s", upload->text)
+                                 : wait_status(&wait);
         may_be_published = err == ERR_OK || err == ERR_OUTCOME_UNKNOWN;
         if (ret_info != NULL) {
             *ret_info = wait.info;
@@ -413,6 +439,7 @@ enum catena_status upload_publish(struct upload *upload, struct catena_info *ret
         return succeed();
     }
     if (may_be_published) {
+        end_stages(upload);
         upload_free(upload);
         return status;
     }
@@ -446,18 +473,11 @@ static void async_aborted(struct call *call, const struct call_end *end)
     async_finish(CONTAINER_OF(call, struct upload, last));
 }
 
-static void async_published(struct call *call, const struct call_end *end)
+/* Once the outcome is known and no chunk is under way. */
+static void async_end(struct upload *upload)
 {
-    struct upload *upload = CONTAINER_OF(call, struct upload, last);
-    upload->err = end->result->err;
-    if (is_refusal_final(upload, upload->err))
-        upload->err = ERR_QUOTA;
-    else
-        (void)text_format(upload->text, sizeof upload->text, "%s", end->result->text);
-    info_fill(&upload->info, end->result);
     bool may_be_published = upload->err == ERR_OK || upload->err == ERR_OUTCOME_UNKNOWN;
-    bool is_unused = upload->err == ERR_OK && may_be_unused(upload);
-    if ((may_be_published && !is_unused) || upload->next_index == 0) {
+    if (may_be_published && !(upload->err == ERR_OK && may_be_unused(upload))) {
         async_finish(upload);
         return;
     }
@@ -466,41 +486,46 @@ static void async_published(struct call *call, const struct call_end *end)
     call_start(upload->client, &upload->last);
 }
 
-static void async_end(struct upload *upload)
+static void async_published(struct call *call, const struct call_end *end)
 {
-    upload->is_publishing = true;
-    upload->last = (struct call){.done = async_published};
+    struct upload *upload = CONTAINER_OF(call, struct upload, last);
+    upload->err = cause_of(upload, end->result->err);
     if (upload->err == ERR_OK) {
-        fill_publish(upload, &upload->last.submit);
-    } else {
-        upload->last.done = async_aborted;
-        fill_abort(upload, &upload->last.submit);
+        upload->err = end->result->err;
+        (void)text_format(upload->text, sizeof upload->text, "%s", end->result->text);
     }
-    call_start(upload->client, &upload->last);
+    info_fill(&upload->info, end->result);
+    cancel_stages(upload);
+    async_go_on(upload);
 }
 
-/* Stages what the window allows; publishes when all is staged; aborts after a failure. */
+static bool may_stage(struct upload *upload)
+{
+    pthread_mutex_lock(&upload->client->mutex);
+    bool may = has_room(upload) && upload->err == ERR_OK;
+    pthread_mutex_unlock(&upload->client->mutex);
+    return may;
+}
+
+/* Stages what the window allows, publishes behind the last chunk, and aborts after a failure. */
 static void async_go_on(struct upload *upload)
 {
-    if (upload->is_publishing)
-        return;
-    pthread_mutex_lock(&upload->client->mutex);
-    bool may_stage = has_room(upload) && upload->err == ERR_OK;
-    pthread_mutex_unlock(&upload->client->mutex);
-    while (may_stage && upload->source_offset < upload->source_length) {
+    while (upload->source_offset < upload->source_length && may_stage(upload)) {
         upload->source_offset += fill_chunk(upload, upload->source + upload->source_offset,
                                             upload->source_length - upload->source_offset);
         stage_filled(upload);
-        pthread_mutex_lock(&upload->client->mutex);
-        may_stage = has_room(upload) && upload->err == ERR_OK;
-        pthread_mutex_unlock(&upload->client->mutex);
     }
-    pthread_mutex_lock(&upload->client->mutex);
-    bool is_idle = list_is_empty(&upload->stages);
-    bool is_over = upload->err != ERR_OK || upload->source_offset == upload->source_length;
-    pthread_mutex_unlock(&upload->client->mutex);
-    if (is_idle && is_over)
-        async_end(upload);
+    if (!upload->is_publishing && upload->err != ERR_OK && !upload->is_decided)
+        cancel_stages(upload);
+    if (upload->is_decided) {
+        if (list_is_empty(&upload->stages))
+            async_end(upload);
+    } else if (!upload->is_publishing && upload->source_offset == upload->source_length) {
+        upload->is_publishing = true;
+        upload->last = (struct call){.done = async_published};
+        fill_publish(upload, &upload->last.submit);
+        call_start(upload->client, &upload->last);
+    }
 }
 
 static void async_begun(struct call *call, const struct call_end *end)

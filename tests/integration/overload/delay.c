@@ -8,19 +8,21 @@
 #include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/ioctl.h>
 #include <unistd.h>
 
+#include "base/buf.h"
 #include "base/prng.h"
 #include "base/system/clock.h"
 #include "base/text.h"
 
-enum { PACKET_BYTES = 1500, PACKETS_MAX = 16384, READ_AT_ONCE = 64 };
+enum { PACKET_BYTES = 65536, PACKETS_MAX = 16384, READ_AT_ONCE = 64 };
 
 static struct packet {
     uint64_t due_us;
     size_t length;
-    uint8_t bytes[PACKET_BYTES];
+    uint8_t *bytes;
 } line[PACKETS_MAX];
 
 int main(int argc, char **argv)
@@ -44,18 +46,22 @@ int main(int argc, char **argv)
         uint64_t now_us = clock_monotonic_us();
         for (int i = 0; i < READ_AT_ONCE && end - first < PACKETS_MAX; i++) {
             struct packet *packet = &line[end % PACKETS_MAX];
-            ssize_t length = read(fd, packet->bytes, sizeof packet->bytes);
+            static uint8_t bytes[PACKET_BYTES];
+            ssize_t length = read(fd, bytes, sizeof bytes);
             if (length <= 0)
                 break;
+            if (prng_next(&prng) % 1000000 < lost_per_million)
+                continue;
+            packet->bytes = memcpy(mem_alloc((size_t)length), bytes, (size_t)length);
             packet->due_us = now_us + delay_us;
             packet->length = (size_t)length;
-            if (prng_next(&prng) % 1000000 >= lost_per_million)
-                end++;
+            end++;
         }
         for (; first < end && line[first % PACKETS_MAX].due_us <= now_us; first++) {
             const struct packet *packet = &line[first % PACKETS_MAX];
             if (write(fd, packet->bytes, packet->length) < 0)
                 perror("overload_delay: a packet was dropped");
+            mem_free(packet->bytes);
         }
         (void)poll(&(struct pollfd){.fd = fd, .events = POLLIN}, 1, first < end ? 1 : -1);
     }

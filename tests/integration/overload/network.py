@@ -76,13 +76,13 @@ class Network:
         run("ip", "rule", "add", *rule)
         self.rules.append(rule)
 
-    def make_lossy(self):
+    def make_lossy(self, delay_us=DELAY_US, lost_per_million=LOST_PER_MILLION):
         if self.delay is None:
             run("ip", "tuntap", "add", "dev", "line", "mode", "tun")
             run("ip", "link", "set", "dev", "line", "txqueuelen", "10000", "up")
             run("ip", "address", "add", "10.83.0.1/32", "dev", "line")
             run("ip", "route", "add", "default", "dev", "line", "table", "100")
-            self.delay = subprocess.Popen([self.delay_program, "line", str(DELAY_US), str(LOST_PER_MILLION)])
+            self.delay = subprocess.Popen([self.delay_program, "line", str(delay_us), str(lost_per_million)])
             wait_until("overload_delay is attached", lambda: "LOWER_UP" in run("ip", "link", "show", "dev", "line"))
         if self.delay.poll() is not None:
             raise Failure("overload_delay has ended")

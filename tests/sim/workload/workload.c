@@ -533,6 +533,21 @@ static void abandon(struct work *work)
     submit(work, abort_done);
 }
 
+static void commit(struct work *work)
+{
+    struct origin match = work->submit.match;
+    work->submit = (struct cl_submit){
+        .kind = CL_OP_PUT,
+        .match = match,
+        .size = work->value->bytes->length,
+        .checksum = work->value->checksum,
+        .upload = work->upload,
+        .chunk_count = work->chunks,
+        .chunk_bytes = CHUNK_BYTES,
+    };
+    publish(work);
+}
+
 static void stage_done(void *context, const struct cl_effect *effect)
 {
     struct work *work = context;
@@ -549,38 +564,54 @@ static void stage_done(void *context, const struct cl_effect *effect)
         stage_chunk(work);
         return;
     }
-    struct origin match = work->submit.match;
-    work->submit = (struct cl_submit){
-        .kind = CL_OP_PUT,
-        .match = match,
-        .size = work->value->bytes->length,
-        .checksum = work->value->checksum,
+    commit(work);
+}
+
+/* The caller owns the payload. */
+static struct cl_submit stage_of(const struct work *work, uint32_t index)
+{
+    size_t offset = (size_t)index * CHUNK_BYTES;
+    size_t rest = work->value->bytes->length - offset;
+    struct buf *chunk =
+        buf_view(work->value->bytes, offset, rest < CHUNK_BYTES ? rest : CHUNK_BYTES);
+    return (struct cl_submit){
+        .kind = CL_OP_STAGE,
+        .key = key_slice(work),
+        .match = work->submit.match,
         .upload = work->upload,
-        .chunk_count = work->chunks,
-        .chunk_bytes = CHUNK_BYTES,
+        .index = index,
+        .payload = chunk,
+        .checksum = checksum_bytes(buf_slice(chunk)),
     };
-    publish(work);
 }
 
 static void stage_chunk(struct work *work)
 {
-    size_t offset = (size_t)work->chunk * CHUNK_BYTES;
-    size_t rest = work->value->bytes->length - offset;
-    struct origin match = work->submit.match;
-    struct buf *chunk =
-        buf_view(work->value->bytes, offset, rest < CHUNK_BYTES ? rest : CHUNK_BYTES);
-    work->submit = (struct cl_submit){
-        .kind = CL_OP_STAGE,
-        .key = key_slice(work),
-        .match = match,
-        .upload = work->upload,
-        .index = work->chunk,
-        .payload = chunk,
-        .checksum = checksum_bytes(buf_slice(chunk)),
-    };
+    work->submit = stage_of(work, work->chunk);
     buf_unref(work->assembled); /* keeps the chunk until the next one */
-    work->assembled = chunk;
+    work->assembled = work->submit.payload;
     submit(work, stage_done);
+}
+
+static void side_stage_done(void *context, const struct cl_effect *effect)
+{
+    (void)effect;
+    finish(context, false);
+}
+
+/* R181: all chunks and the commit are submitted together. */
+static void stage_and_commit(struct work *work)
+{
+    for (uint32_t index = 0; index < work->chunks; index++) {
+        struct work *side = mem_calloc(1, sizeof *side);
+        side->workload = work->workload;
+        side->client = work->client;
+        side->submit = stage_of(work, index);
+        side->assembled = side->submit.payload;
+        work->workload->under_way++;
+        submit(side, side_stage_done);
+    }
+    commit(work);
 }
 
 static void choose_condition(struct work *work)
@@ -618,7 +649,10 @@ static void begin_put(struct work *work)
         work->chunk = 0;
         work->upload.high = draw(workload, 1, UINT64_MAX);
         work->upload.low = draw(workload, 1, UINT64_MAX);
-        stage_chunk(work);
+        if (work->upload.low % 2 == 0)
+            stage_and_commit(work);
+        else
+            stage_chunk(work);
         return;
     }
     work->value = value_new(workload, work->key, (size_t)draw(workload, 8, VALUE_BYTES_MAX));

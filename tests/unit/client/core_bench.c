@@ -128,6 +128,7 @@ void bench_advance(struct bench *bench, uint64_t us)
 void bench_up(struct bench *bench, uint32_t peer)
 {
     struct cl_event event = {.kind = CL_EVENT_PEER_UP, .peer = peer, .features = bench->features};
+    event.is_local = peer < ARRAY_COUNT(bench->is_local) && bench->is_local[peer];
     bench_step(bench, &event);
 }
 

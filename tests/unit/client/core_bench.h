@@ -40,7 +40,8 @@ struct bench {
     struct cl_effects effects;
     uint64_t now_us;
     bool nodes_stay_down;
-    bool is_up[8]; /* nodes */
+    bool is_up[8];    /* nodes */
+    bool is_local[8]; /* nodes that connect from now on */
     struct bench_sent *sent;
     uint32_t sent_count;
     struct bench_done *done;

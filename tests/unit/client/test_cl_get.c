@@ -363,9 +363,9 @@ START_TEST(a_late_word_about_damage_counts)
     struct bench *b = bench_of_two(bench_new_impatient());
     ask_chunk(b, 1);
     struct bench_sent *first = expect_chunk_get(b, 2);
-    b->nodes_stay_down = false;
     bench_advance(b, 3100000);
     (void)expect_chunk_get(b, 2);
+    bench_up(b, 1);
     struct bench_sent *head = expect_chunk_get(b, 1);
     answer_refused(b, first, ERR_CORRUPT, NULL);
     expect_not_done(b, 1);

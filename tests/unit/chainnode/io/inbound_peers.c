@@ -1,11 +1,12 @@
 /* Doubles for test_inbound.c: no peer has a return path. test_peers.c tests the real ones. */
 #include "chainnode/io/load/peers.h"
 
-void peers_dialed(struct peers *peers, uint32_t node, const struct wire_hello *hello)
+void peers_dialed(struct peers *peers, uint32_t node, const struct wire_hello *hello, bool is_local)
 {
     (void)peers;
     (void)node;
     (void)hello;
+    (void)is_local;
 }
 
 void peers_received(struct peers *peers, uint32_t node, uint64_t conn, uint32_t features)

@@ -46,7 +46,8 @@ static void begin(uint32_t peer_features)
     uint32_t peer;
     enum links_change change;
     ck_assert(links_on_event(rig.links, &event, 1, &peer, &change) && change == LINKS_UP);
-    peers_dialed(rig.peers, PEER, &event.message.u.hello);
+    peers_dialed(rig.peers, PEER, &event.message.u.hello, event.is_local);
+    ck_assert(event.is_local && !peers_is_remote(rig.peers, PEER));
     wire_message_release(&event.message);
     rig.accepted_fd = harness_raw_connect(own);
     harness_raw_send_message(rig.accepted_fd, &rig.hello);
@@ -167,7 +168,8 @@ START_TEST(only_small_messages_of_the_dialed_node_are_taken_back)
     ck_assert_uint_eq(peers_returned(rig.peers, PEER, conn, WIRE_FORWARD), 0);
     ck_assert_uint_eq(peers_returned(rig.peers, PEER, rig.accepted_conn, WIRE_ACK), 0);
     rig.hello.u.hello.role = WIRE_ROLE_CLIENT; /* its certificate was not checked as a node's */
-    peers_dialed(rig.peers, PEER, &rig.hello.u.hello);
+    peers_dialed(rig.peers, PEER, &rig.hello.u.hello, false);
+    ck_assert(peers_is_remote(rig.peers, PEER));
     ck_assert_uint_eq(peers_returned(rig.peers, PEER, conn, WIRE_ACK), 0);
     end();
 }

@@ -109,7 +109,46 @@ START_TEST(two_chunks_may_always_leave)
 }
 END_TEST
 
-SUITE_MAIN("cl_flow", a_slow_server_has_a_short_line, a_fast_server_gets_more,
-           a_server_far_away_is_kept_busy, what_was_short_once_is_forgotten,
-           a_standing_queue_does_not_grow, an_overloaded_server_gets_one_chunk_at_a_time,
-           two_chunks_may_always_leave)
+/* Growing by a chunk in each round trip would take twelve of them. */
+START_TEST(a_long_link_is_filled_in_three_round_trips)
+{
+    struct server server = {.now_us = SECOND};
+    flow_init(&server.flow, MOST);
+    (void)serve(&server, 3ULL * 61000, 1000, 60000);
+    ck_assert_uint_eq(server.flow.window_bytes, MOST);
+}
+END_TEST
+
+/* One stream that gets a turn every chunk_us. Returns its window after 200 chunks. */
+static uint64_t stream_window(uint64_t chunk_us, uint32_t far_us, uint64_t most_bytes)
+{
+    struct flow_stream stream = {0};
+    struct flow_mark marks[LINE_MAX];
+    uint64_t now_us = SECOND;
+    for (uint64_t sent = 0, done = 0; done < 200; done++) {
+        while ((sent - done + 1) * CHUNK <= flow_stream_bytes(&stream, most_bytes))
+            marks[sent++ % LINE_MAX] = (struct flow_mark){now_us, stream.moved_bytes};
+        struct flow_mark mark = marks[done % LINE_MAX];
+        now_us += chunk_us;
+        if (now_us < mark.since_us + far_us)
+            now_us = mark.since_us + far_us;
+        flow_stream_moved(&stream, mark, now_us, CHUNK, far_us);
+    }
+    return flow_stream_bytes(&stream, most_bytes);
+}
+
+START_TEST(a_stream_takes_twice_what_its_share_of_the_link_holds)
+{
+    ck_assert_uint_eq(stream_window(1000, 60000, MOST), MOST);
+    ck_assert_uint_eq(stream_window(1000, 60000, 2ULL * CHUNK), 2ULL * CHUNK);
+    ck_assert_uint_eq((stream_window(12000, 60000, MOST) + (CHUNK / 2)) / CHUNK, 10);
+    ck_assert_uint_eq(stream_window(100000, 60000, MOST), FLOW_FIRST_BYTES); /* one of many */
+    ck_assert_uint_eq(stream_window(2000, 3000, MOST), FLOW_FIRST_BYTES);    /* nearby */
+}
+END_TEST
+
+SUITE_MAIN("cl_flow", a_long_link_is_filled_in_three_round_trips,
+           a_stream_takes_twice_what_its_share_of_the_link_holds, a_slow_server_has_a_short_line,
+           a_fast_server_gets_more, a_server_far_away_is_kept_busy,
+           what_was_short_once_is_forgotten, a_standing_queue_does_not_grow,
+           an_overloaded_server_gets_one_chunk_at_a_time, two_chunks_may_always_leave)
