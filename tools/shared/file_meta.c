@@ -151,7 +151,7 @@ static void put_time(struct gw_record_writer *writer, enum field field, struct t
 }
 
 /* A record that this release does not know may speak of the bytes, as the checksums do. */
-static bool outlives_bytes(unsigned kind)
+bool file_meta_outlives_bytes(unsigned kind)
 {
     return kind == GW_RECORD_USER || kind == GW_RECORD_TAG || kind == GW_RECORD_PRIVATE ||
            kind == GW_RECORD_PUBLIC || kind == GW_RECORD_CLASS || kind == GW_RECORD_REDIRECT ||
@@ -188,7 +188,7 @@ static struct buf *compose(struct slice key, const struct file_meta *file, struc
             continue;
         bool is_replaced =
             kind == GW_RECORD_FILE || field == FIELD_MTIME || (!is_move && field != FIELD_COUNT);
-        if (!is_replaced && (etag == NULL || outlives_bytes(kind)))
+        if (!is_replaced && (etag == NULL || file_meta_outlives_bytes(kind)))
             gw_records_put(&writer, kind, bytes, (struct slice){0});
     }
     put_identity(&writer, key, file);

@@ -58,6 +58,8 @@ struct buf *file_meta_move(struct slice key, const struct file_meta *file, struc
 
 /* Is that name of user metadata one of the six? */
 bool file_meta_owns(struct slice name);
+/* Is a record of this kind still true of other bytes? */
+bool file_meta_outlives_bytes(unsigned kind);
 /* Metadata in another program's own form: nothing can be added to it. */
 bool file_meta_is_foreign(struct slice meta);
 

@@ -1,5 +1,6 @@
 /* catena_stage: any source into a put stream (D200). */
 #include "base/object_meta.h"
+#include "base/part_digests.h"
 #include "base/sealed.h"
 #include "client/io/objects/stream.h"
 #include "client/io/status.h"
@@ -13,24 +14,6 @@ struct staging {
     struct wire_manifest manifest; /* of source->stream, if its parts are kept */
     uint64_t left;                 /* of source->stream: bytes of the current part */
 };
-
-/* S3 writes a digest over parts with a "-" and their number. */
-static struct slice without_part_digests(struct slice meta, uint8_t *room)
-{
-    struct gw_record_writer writer;
-    struct slice bytes;
-    unsigned kind;
-    if (!gw_records_are_in(meta))
-        return meta;
-    gw_records_begin(&writer, room);
-    for (size_t offset = 0; gw_records_next(meta, &offset, &kind, &bytes);) {
-        bool is_digest = kind == GW_RECORD_ETAG || kind == GW_RECORD_CHECKSUM;
-        if (kind != GW_RECORD_CHECKSUM_TYPE &&
-            !(is_digest && memchr(bytes.data, '-', bytes.length) != NULL))
-            gw_records_put(&writer, kind, bytes, (struct slice){0});
-    }
-    return slice_of(room, writer.length);
-}
 
 static enum catena_status refuse_source(struct staging *staging, enum catena_status status,
                                         const char *why)
@@ -140,7 +123,7 @@ static enum catena_status open_target(struct staging *staging, struct catena_cli
     if (options.meta == NULL && source->info != NULL)
         meta = slice_of(source->info->meta, source->info->meta_length);
     if (source->joins_parts)
-        meta = without_part_digests(meta, room);
+        meta = part_digests_drop(meta, room);
     options.meta = meta.data;
     options.meta_length = meta.length;
     return (source->appends ? catena_append_stream_open : catena_put_stream_open)(

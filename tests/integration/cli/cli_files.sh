@@ -70,6 +70,8 @@ refused 3 'nothing under' "$catena" sync --delete catena:box/mistyped restored
 refused 3 'nothing under' "$catena" sync --delete catena:box/mistyped catena:other/backup
 rm -r data/sub && echo new >data/new
 refused 1 'would remove 2 ' "$catena" sync --delete --max-delete 1 data catena:box/backup
+"$catena" sync --json --delete unmounted catena:box/backup >refusal 2>/dev/null
+is '0 false' jq -r '"\(.removed) \(.is_complete)"' refusal
 refused 2 'not a number' "$catena" sync --delete --max-delete -1 data catena:box/backup
 would 'remove backup/sub/b remove backup/sub/c store backup/new' sync --delete data catena:box/backup
 is 'dry run: 1 to copy, 2 to remove, 1 unchanged' eval "\"\$catena\" sync -n --delete data catena:box/backup | tail -1"
@@ -84,6 +86,18 @@ would 'fetch backup/new remove restored/sub/ remove restored/sub/b remove restor
 would 'remove backup/sub/b remove backup/sub/c store backup/new' sync --delete catena:box/backup catena:other/backup
 is 'a lost+found/ sub/b sub/c' keys_in other/backup
 is 'a lost+found sub sub/b sub/c' files_in restored
+
+say "--delete of most of the target"
+fill most a b c && ok sync most catena:box/most && rm most/b most/c
+answers() { script -qec "'$catena' sync --delete most catena:box/most" /dev/null <<<"$1" >asked; }
+answers n && complain "the answer was no"
+grep -q '2 of 3 entries' asked || complain "the question has no numbers"
+is 'a b c' keys_in box/most
+answers y || complain "the answer was yes"
+is a keys_in box/most
+ok put most/a box/most/b && ok put most/a box/most/c
+refused 0 'warning: --delete removes most of' "$catena" sync -q --delete most catena:box/most </dev/null
+is a keys_in box/most
 
 say "--delete"
 holds '.files == 1 and .removed == 2' sync --delete catena:box/backup catena:other/backup
@@ -122,6 +136,17 @@ touch -d tomorrow parts/*
 holds '.files == 0 and .unchanged == 3' sync parts catena:box/parts
 holds '.files == 3' sync catena:box/parts catena:other/parts
 holds '.files == 0 and .unchanged == 3' sync catena:box/parts catena:other/parts
+for name in plain sealed; do
+    etag=$(header box/parts/$name etag)
+    s3 "box/parts/$name?tagging=" -X PUT -d '<Tagging><TagSet><Tag><Key>k</Key><Value>v</Value></Tag></TagSet></Tagging>'
+    holds '.files == 1 and .bytes == 0' sync catena:box/parts catena:other/parts
+    is 1 header other/parts/$name x-amz-tagging-count
+    is "$etag" header other/parts/$name etag
+    s3 "other/parts/$name?partNumber=2" | cmp - part2 || complain "the copy of $name lacks its second part"
+done
+ok cp --sidecar --ciphertext catena:box/parts/sealed cipher && ok cp --sidecar cipher catena:box/cipher
+[[ $(header box/cipher etag) != *'-2"' ]] || complain "one piece has the ETag of two parts"
+s3 box/cipher | cmp - parts/sealed || complain "the ciphertext did not come back"
 damage parts/plain 5242900 && damage parts/sealed 5242900 && echo two >parts/log && touch -d tomorrow parts/log
 holds '.files == 3' sync --key-file sealing catena:box/parts parts
 is one cat parts/log
@@ -153,6 +178,27 @@ if $has_attributes; then # as an older release has downloaded it
     python3 -c 'import os; os.removexattr("meta--recursive/edited", "user.catena-checksum")'
     ok sync meta--recursive catena:box/meta
     is blue header box/meta/edited 'x-amz-meta-[a-z0-9]*'
+fi
+
+if $has_attributes; then
+    say "a change of only metadata"
+    attribute() { python3 -c "import os; print(os.$1)"; }
+    mkdir labels && cp six labels/a.txt && cp six labels/bare
+    s3 box/labels/a.txt -T six -H 'x-amz-meta-color: blue' -H 'content-type: text/x-own'
+    s3 box/labels/bare -T six -H 'x-amz-tagging: k=v'
+    holds '.unchanged == 2' sync labels catena:box/labels
+    would 'update labels/a.txt update labels/bare' sync catena:box/labels labels
+    holds '.files == 2 and .bytes == 0' sync catena:box/labels labels
+    is "b'blue'" attribute 'getxattr("labels/a.txt", "user.catena.meta.color")'
+    etag=$(header box/labels/a.txt etag) && cp -a labels before
+    attribute 'removexattr("labels/a.txt", "user.catena.meta.color")' >/dev/null
+    holds '.files == 1 and .bytes == 0' sync labels catena:box/labels
+    is '' header box/labels/a.txt x-amz-meta-color
+    is "$etag" header box/labels/a.txt etag
+    holds '.files == 1' sync catena:box/labels before
+    is "['user.catena.content-type']" attribute 'listxattr("before/a.txt")'
+    holds '.unchanged == 2' sync before catena:box/labels
+    holds '.unchanged == 2' sync catena:box/labels labels
 fi
 
 say "a file that changes while it is read"
@@ -270,6 +316,12 @@ is 'a.jpg a.tmp pics/ pics/d.txt text/ text/e.txt' keys_in box/site
 fill pictures a.jpg gone/x.keep gone/y
 ok sync --delete --exclude '*.keep' --exclude '*.txt' catena:box/site pictures
 is 'a.jpg a.tmp gone gone/x.keep pics text' files_in pictures
+fill shots private/{a,b}.jpg
+for sides in 'shots catena:box/shots' 'catena:box/shots catena:other/shots' 'catena:box/shots shots'; do
+    read -ra words <<<"$sides"
+    ok sync --include '*.jpg' --exclude private/ "${words[@]}"
+    is 1 grep -c "overrides --exclude 'private/'" "$work/stderr"
+done
 refused 2 'names nothing' "$catena" sync --exclude '' site catena:box/site
 refused 2 'write "/gone"' "$catena" sync -n --delete --exclude "$PWD/pictures/gone" catena:box/site "$PWD/pictures/"
 
@@ -319,6 +371,8 @@ would 'store file' sync --delete mounted catena:left
 
 say "content types"
 is image/jpeg header box/site/a.jpg content-type
+holds '.content_type == "image/jpeg"' stat box/site/a.jpg
+ok stat box/site/a.jpg && is 'type     image/jpeg' grep ^type "$work/stdout"
 ok put - box/page.html <six && ok put site/a.jpg box/picture
 is text/html header box/page.html content-type
 is image/jpeg header box/picture content-type

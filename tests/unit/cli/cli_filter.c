@@ -38,6 +38,31 @@ START_TEST(pattern_matches_whole_parts_at_any_depth)
 }
 END_TEST
 
+static void expect_override(const char *include, const char *exclude, const char *path, bool is_due)
+{
+    struct filter filter = {0};
+    struct filter_override found;
+    ck_assert_ptr_null(filter_add(&filter, true, include));
+    ck_assert_ptr_null(filter_add(&filter, false, exclude));
+    ck_assert_msg(filter_overrides(&filter, path, &found) == is_due, "%s %s", include, path);
+    if (is_due)
+        ck_assert_str_eq(found.exclude, exclude);
+    filter_release(&filter);
+}
+
+START_TEST(only_an_unintended_override_of_a_directory_is_told)
+{
+    expect_override("*.jpg", "private/", "private/a.jpg", true);
+    expect_override("*.jpg", "private", "d/private/e/a.jpg", true);
+    expect_override("*.jpg", "private/", "private/a.txt", false);
+    expect_override("*.jpg", "private/", "public/a.jpg", false);
+    expect_override("*.jpg", "a*", "d/a.jpg", false);
+    expect_override("*.jpg", "*", "d/a.jpg", false);
+    expect_override("*/", "*", "d/", false);
+    expect_override("private/a.jpg", "private/", "private/a.jpg", false);
+}
+END_TEST
+
 START_TEST(rules_of_rsync_mean_the_same)
 {
     expect("+*/ +*.jpg -*", "+a.jpg +d/ +d/a.jpg -d/a.txt -a.txt");
@@ -135,7 +160,7 @@ START_TEST(nothing_below_a_pruned_directory_is_selected)
 }
 END_TEST
 
-SUITE_MAIN("cli_filter", pattern_matches_whole_parts_at_any_depth, rules_of_rsync_mean_the_same,
+SUITE_MAIN("cli_filter", only_an_unintended_override_of_a_directory_is_told, pattern_matches_whole_parts_at_any_depth, rules_of_rsync_mean_the_same,
            rules_of_aws_mean_the_same, includes_alone_exclude_the_rest_as_in_rclone,
            braces_list_alternatives, two_stars_within_a_part_match_slashes,
            alternatives_are_bounded, bad_patterns_are_refused,

@@ -34,12 +34,6 @@ struct appender {
     struct catena_version version; /* after the last one */
 };
 
-static void count_bytes(void *context, uint64_t bytes)
-{
-    struct appender *appender = context;
-    appender->bytes += bytes;
-}
-
 /* After its bytes. */
 static void count_record(struct appender *appender, const struct catena_info *info)
 {
@@ -51,15 +45,16 @@ static void count_record(struct appender *appender, const struct catena_info *in
 static enum cli_exit append_whole(struct appender *appender, int fd)
 {
     struct catena_info info = {0};
-    struct transfer transfer = {
-        .cli = appender->cli,
-        .name = &appender->name,
-        .path = appender->path,
-        .moved = count_bytes,
-        .context = appender,
-        .is_append = true,
-    };
+    struct pool pool;
+    struct transfer transfer = {.cli = appender->cli,
+                                .name = &appender->name,
+                                .path = appender->path,
+                                .pool = &pool,
+                                .is_append = true};
+    pool_open(&pool, &(struct pool_setup){.cli = appender->cli});
     enum cli_exit exit = transfer_up(&transfer, fd, &appender->op, &info);
+    pool_close(&pool);
+    appender->bytes = pool.bytes;
     if (exit == CLI_OK && appender->bytes > 0)
         count_record(appender, &info);
     catena_info_release(&info);
@@ -79,7 +74,7 @@ static enum cli_exit append_record(struct appender *appender, const char *bytes,
         return cli_status_error(cli, status, NULL,
                                 "cannot append to %s/%s after %" PRIu64 " bytes of %s",
                                 name->bucket, name->key, appender->bytes, appender->path);
-    count_bytes(appender, length);
+    appender->bytes += length;
     count_record(appender, &info);
     catena_info_release(&info);
     return CLI_OK;

@@ -178,7 +178,7 @@ static enum cli_exit copy_alone(const struct command *command)
     struct keep keep;
     char *text = NULL;
     if (name_is_marked(source) && name_is_marked(command->target))
-        return across_run(cli, source, command->target, false, &command->op, false);
+        return across_object(cli, source, command->target, &command->op, false);
     keep_init(&keep, command->options.is_sidecar);
     keep.preserves = command->options.preserves;
     enum cli_exit exit = name_is_marked(source)

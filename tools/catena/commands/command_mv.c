@@ -118,13 +118,10 @@ static enum cli_exit run(struct cli *cli)
     const char *from = cli->operands[0];
     const char *to = cli->operands[1];
     bool is_tree = cli->values[MV_RECURSIVE] != NULL;
-    static const struct catena_op_options always = CATENA_OP_OPTIONS_INIT;
     if (!name_is_marked(from) && !name_is_marked(to))
         return cli_error(cli, CLI_USAGE, NAME_BOTH_LOCAL);
-    if (name_is_marked(from) && name_is_marked(to) && preview_is_on(cli))
-        return preview_move_across(cli, from, to, is_tree);
     if (name_is_marked(from) && name_is_marked(to))
-        return across_run(cli, from, to, is_tree, &always, true);
+        return is_tree ? across_move_tree(cli, from, to) : across_object(cli, from, to, NULL, true);
     if (is_tree)
         return cli_error(cli, CLI_USAGE,
                          "--recursive moves inside the cluster; otherwise copy with cp -r, check "

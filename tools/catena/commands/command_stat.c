@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/object_meta.h"
 #include "tools/catena/common/commands.h"
 #include "tools/catena/common/name.h"
 #include "tools/catena/common/protection.h"
@@ -15,12 +16,24 @@ static const struct cli_option options[] = {
     VERSIONS_OPTION,
 };
 
+static bool find_type(const struct catena_info *info, struct slice *ret_type)
+{
+    return meta_records_find(slice_of(info->meta, info->meta_length),
+                             GW_RECORD_CONTENT + GW_CONTENT_TYPE, ret_type);
+}
+
 /* The lines that only some objects have. */
 static void print_particulars(const struct catena_info *info)
 {
     char text[CATENA_ID_TEXT_SIZE];
     struct catena_version id = catena_info_id(info, NULL);
     struct catena_protection protection = catena_info_protection(info);
+    struct slice type;
+    if (find_type(info, &type)) {
+        (void)printf("type     ");
+        name_print(stdout, (const char *)type.data, type.length);
+        (void)printf("\n");
+    }
     if (id.lsn != 0)
         (void)printf("id       %s\n", catena_id_format(id, text));
     if (protection.mode != CATENA_RETENTION_NONE) {
@@ -39,6 +52,9 @@ static void json_particulars(struct json *json, const struct catena_info *info)
     char text[CATENA_ID_TEXT_SIZE];
     struct catena_version id = catena_info_id(info, NULL);
     struct catena_protection protection = catena_info_protection(info);
+    struct slice type;
+    if (find_type(info, &type))
+        json_bytes(json, "content_type", type.data, type.length);
     if (id.lsn != 0)
         json_text(json, "id", catena_id_format(id, text));
     protection_json(json, &protection);
@@ -149,7 +165,7 @@ static enum cli_exit run(struct cli *cli)
 const struct cli_command command_stat = {
     .name = "stat",
     .operands = "BUCKET[/KEY]",
-    .summary = "Show an object's size, version, time and checksum",
+    .summary = "Show an object's size, version, time, checksum and content type",
     .details = "Exit status 3: no such object or bucket.\n",
     .operands_min = 1,
     .operands_max = 1,

@@ -112,12 +112,14 @@ const struct cli_command command_sync = {
                "backup/photos photos   an exact copy, with modes and times\n"
                "Files are compared with objects by size and checksum, so they are read; their "
                "times never decide.\n"
-               "An encrypted object is never replaced by a plaintext one. Content type, metadata "
-               "and tags go with what is\n"
-               "copied; a change of them alone is not seen.\n"
+               "An encrypted object is never replaced by a plaintext one. A change of only the "
+               "content type, metadata or\n"
+               "tags is applied without copying the data.\n"
                "--delete changes nothing if FROM has none of the files of TO, and removes nothing "
                "after a failure. What\n"
-               "is excluded is never removed. Patterns are as in cp.\n",
+               "is excluded is never removed. Before it removes most of TO it warns, and on a "
+               "terminal it asks, unless\n"
+               "--max-delete allows that many. Patterns are as in cp.\n",
     .operands_min = 2,
     .operands_max = 2,
     .options = options,

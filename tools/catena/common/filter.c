@@ -226,18 +226,23 @@ static bool has_only_includes(const struct filter *filter)
     return true;
 }
 
+/* The count of rules if none matches. */
+static size_t deciding_rule(const struct filter *filter, const char *path)
+{
+    size_t first = first_match(filter, path);
+    for (size_t i = filter->count - 1; i > first; i--)
+        if (matches(&filter->rules[i], path) &&
+            is_exception(&filter->rules[i], &filter->rules[first]))
+            return i;
+    return first;
+}
+
 static bool selects(const struct filter *filter, const char *path)
 {
     if (path[0] == '\0')
         return true;
-    size_t first = first_match(filter, path);
-    if (first == filter->count)
-        return !has_only_includes(filter);
-    for (size_t i = filter->count - 1; i > first; i--)
-        if (matches(&filter->rules[i], path) &&
-            is_exception(&filter->rules[i], &filter->rules[first]))
-            return filter->rules[i].is_include;
-    return filter->rules[first].is_include;
+    size_t rule = deciding_rule(filter, path);
+    return rule == filter->count ? !has_only_includes(filter) : filter->rules[rule].is_include;
 }
 
 /* For a path below the directory, the first match is the directory's or an earlier rule. So nothing
@@ -271,4 +276,26 @@ bool filter_selects(const struct filter *filter, const char *path)
 bool filter_prunes(const struct filter *filter, const char *directory)
 {
     return filter->count > 0 && ask(filter, directory, prunes);
+}
+
+bool filter_overrides(const struct filter *filter, const char *path,
+                      struct filter_override *ret_override)
+{
+    if (has_only_includes(filter))
+        return false;
+    char *whole = cli_format("%s%s", filter->above != NULL ? filter->above : "", path);
+    char *slash = strrchr(whole, '/');
+    size_t rule = slash == NULL ? filter->count : deciding_rule(filter, whole);
+    bool is_found = false;
+    if (rule < filter->count && filter->rules[rule].is_include) {
+        const char *include = filter->rules[rule].pattern;
+        slash[1] = '\0';
+        for (size_t i = 0; i < filter->count && !is_found; i++) {
+            const struct filter_rule *other = &filter->rules[i];
+            is_found = !other->is_include && matches(other, whole) && !matches(other, include);
+            *ret_override = (struct filter_override){include, other->pattern, i};
+        }
+    }
+    free(whole);
+    return is_found;
 }

@@ -38,4 +38,14 @@ bool filter_selects(const struct filter *filter, const char *path);
 /* True only if neither the directory nor any path below it is selected. */
 bool filter_prunes(const struct filter *filter, const char *directory);
 
+struct filter_override {
+    const char *include; /* the two patterns */
+    const char *exclude;
+    size_t exclude_index; /* below filter->count */
+};
+/* Whether an include selects the path although a directory of it is excluded, which rsync would not
+ * enter. An include that is a special case of the exclude is meant to, and does not count. */
+bool filter_overrides(const struct filter *filter, const char *path,
+                      struct filter_override *ret_override);
+
 #endif

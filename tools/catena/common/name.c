@@ -204,3 +204,11 @@ char *show_time(uint64_t milliseconds, char *out)
         (void)snprintf(out, SHOW_SIZE, "?");
     return out;
 }
+
+struct name name_with_key(const struct name *name, const char *key)
+{
+    struct name other = *name;
+    other.key = key;
+    other.key_length = strlen(key);
+    return other;
+}

@@ -66,5 +66,7 @@ char *show_bytes(uint64_t bytes, char *out);
 const char *show_period(uint64_t seconds, char out[SHOW_SIZE]);
 /* "2026-11-20 09:32:44Z" */
 char *show_time(uint64_t milliseconds, char *out);
+/* The same bucket with another key, which stays the caller's. */
+struct name name_with_key(const struct name *name, const char *key);
 
 #endif

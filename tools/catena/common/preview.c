@@ -5,7 +5,6 @@
 
 #include "base/sealed.h"
 #include "tools/catena/common/versions.h"
-#include "tools/catena/common/walk.h"
 #include "tools/shared/json.h"
 
 bool preview_is_on(const struct cli *cli)
@@ -173,97 +172,15 @@ enum cli_exit preview_move_down(struct cli *cli, const struct name *from, const 
     return CLI_OK;
 }
 
-struct move {
-    struct cli *cli;
-    struct name from;
-    struct name to;
-    uint64_t found;
-    enum cli_exit exit; /* of the first failure */
-};
-
-static enum cli_exit move_object(struct move *move, const char *target)
+enum cli_exit preview_move_listed(struct cli *cli, const struct name *from, const struct name *to)
 {
-    struct cli *cli = move->cli;
-    const struct name *from = &move->from;
-    struct name to;
-    char *full = name_of_target(target, from->key);
-    enum cli_exit exit = name_parse(cli, full, true, &to);
-    if (exit == CLI_OK && strcmp(from->bucket, to.bucket) == 0 && strcmp(from->key, to.key) == 0)
-        exit = cli_error(cli, CLI_USAGE, "%s/%s is on both sides", to.bucket, to.key);
-    if (exit == CLI_OK)
-        exit = check_source(cli, from, false);
-    if (exit == CLI_OK)
-        exit = move_to_object(cli, marked(from->bucket, from->key), to.bucket, to.key);
-    free(full);
-    return exit;
+    return move_to_object(cli, marked(from->bucket, from->key), to->bucket, to->key);
 }
 
-static bool move_item(void *context, const struct catena_list_item *item)
+enum cli_exit preview_move_across(struct cli *cli, const struct name *from, const struct name *to)
 {
-    struct move *move = context;
-    const char *bucket = move->from.bucket;
-    struct slice path = slice_of_text(item->key + move->from.key_length);
-    if (name_is_journal(&move->from, path))
-        return true;
-    move->found++;
-    if (name_is_journal(&move->to, path))
-        return true;
-    char *to = cli_format("%s%s", move->to.key, item->key + move->from.key_length);
-    const char *problem = strlen(item->key) != item->key_length ? "the key holds a zero byte"
-                                                                : name_key_problem(to, strlen(to));
-    bool is_marker_of_top = to[0] == '\0' && item->size == 0; /* a bucket needs none */
-    bool goes_on = true;
-    enum cli_exit exit = CLI_OK;
-    if (problem == NULL) {
-        exit = move_to_object(move->cli, marked(bucket, item->key), move->to.bucket, to);
-        goes_on = exit == CLI_OK;
-    } else if (!is_marker_of_top) {
-        exit =
-            cli_error(move->cli, CLI_FAILED, "cannot move %s/%s: %s", bucket, item->key, problem);
-    }
-    if (move->exit == CLI_OK)
-        move->exit = exit;
-    free(to);
-    return goes_on;
-}
-
-static enum cli_exit move_tree(struct move *move)
-{
-    struct cli *cli = move->cli;
-    const struct name *from = &move->from;
-    if (name_overlaps(from, &move->to))
-        return cli_error(cli, CLI_USAGE, "%s/%s and %s/%s: one is inside the other", from->bucket,
-                         from->key, move->to.bucket, move->to.key);
-    enum cli_exit exit = cli_open(cli);
-    if (exit != CLI_OK)
-        return exit;
-    enum catena_status status = walk_keys_with_meta(cli, from, move_item, move);
-    if (status != CATENA_OK)
-        return cli_status_error(cli, status, NULL, "cannot list %s/%s", from->bucket, from->key);
-    if (move->found == 0)
-        return cli_error(cli, CLI_NOT_FOUND, "there is nothing under %s/%s", from->bucket,
-                         from->key);
-    return move->exit;
-}
-
-enum cli_exit preview_move_across(struct cli *cli, const char *from, const char *to, bool is_tree)
-{
-    struct move move = {.cli = cli};
-    char *from_key = NULL;
-    char *to_key = NULL;
-    enum cli_exit exit = name_parse(cli, from, !is_tree, &move.from);
-    if (exit == CLI_OK && !is_tree)
-        return move_object(&move, to);
-    if (exit == CLI_OK)
-        exit = name_parse(cli, to, false, &move.to);
-    if (exit != CLI_OK)
-        return exit;
-    name_make_directory(&move.from, &from_key);
-    name_make_directory(&move.to, &to_key);
-    exit = move_tree(&move);
-    free(to_key);
-    free(from_key);
-    return exit;
+    enum cli_exit exit = check_source(cli, from, false);
+    return exit == CLI_OK ? preview_move_listed(cli, from, to) : exit;
 }
 
 /* ---- restoring ---- */

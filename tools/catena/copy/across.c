@@ -7,19 +7,26 @@
 #include "tools/catena/common/plaintext.h"
 #include "tools/catena/common/snapshots.h"
 #include "tools/catena/common/update.h"
+#include "tools/catena/copy/copy_attributes.h"
 #include "tools/catena/copy/sync_target.h"
-#include "tools/catena/copy/transfer.h"
 #include "tools/shared/file_meta.h"
 #include "tools/shared/json.h"
 #include "tools/shared/sealed_meta.h"
 
-/* What became of one object; `verb` is what failed. */
-struct outcome {
+/* One object on its way. Any thread. */
+struct passage {
+    struct cli *cli;
+    const struct name *from;
+    const struct name *to;
+    const struct catena_op_options *condition; /* may be NULL */
+    struct catena_version id;                  /* of the source; zeros: the newest version */
+    bool is_move;
+    /* The outcome. */
+    struct catena_info info; /* of the target, with the size */
     enum catena_status status;
-    const char *verb;
+    const char *verb;      /* what failed */
+    const struct name *at; /* on which side */
     char *error;
-    const struct name *at; /* the side that failed */
-    uint64_t size;         /* after a success */
 };
 
 struct tree {
@@ -36,124 +43,108 @@ struct job {
     char *to;
     struct content content;
     const struct sync_entry *target; /* NULL: there is none, or this is no sync */
-    bool has_attributes;             /* the target has those of the source that count */
+    bool has_attributes;             /* the target has the type, mode, owner and time that count */
+    struct buf *meta;                /* of the source, if the target's differs; else NULL */
 };
 
-static bool fails(struct outcome *outcome, enum catena_status status, const char *verb,
+/* ---- one object ---- */
+
+static bool fails(struct passage *passage, enum catena_status status, const char *verb,
                   const struct name *at)
 {
     if (status == CATENA_OK)
         return false;
-    *outcome = (struct outcome){status, verb, cli_format("%s", catena_error_text()), at, 0};
+    passage->status = status;
+    passage->verb = verb;
+    passage->at = at;
+    passage->error = cli_format("%s", catena_error_text());
     return true;
 }
 
-static bool read_piece(struct catena_get_stream *stream, char *buffer, size_t *ret_length,
-                       enum catena_status *ret_status)
+static void passage_release(struct passage *passage)
 {
-    *ret_length = 0;
-    while (*ret_length < TRANSFER_PIECE_BYTES) {
-        size_t got = 0;
-        *ret_status = catena_get_stream_read(stream, buffer + *ret_length,
-                                             TRANSFER_PIECE_BYTES - *ret_length, &got);
-        if (*ret_status != CATENA_OK)
-            return false;
-        if (got == 0)
-            break;
-        *ret_length += got;
-    }
-    return true;
+    free(passage->error);
+    catena_info_release(&passage->info);
 }
 
-/* The object is longer than the piece in buffer. */
-static void stream_object(struct cli *cli, struct catena_get_stream *source, char *buffer,
-                          const struct name *from, const struct name *to,
-                          const struct catena_op_options *op, struct catena_info *ret_info,
-                          struct outcome *outcome)
+static struct catena_op_options options_for(const struct passage *passage, const struct name *name,
+                                            const struct catena_op_options *op)
 {
-    struct catena_put_stream *target = NULL;
-    size_t length = TRANSFER_PIECE_BYTES;
-    enum catena_status status =
-        catena_put_stream_open(cli->client, to->bucket, to->key, to->key_length, op, &target);
-    if (fails(outcome, status, "store", to))
-        return;
-    while (length > 0 && outcome->status == CATENA_OK) {
-        if (fails(outcome, catena_put_stream_write(target, buffer, length), "store", to))
-            break;
-        if (interrupt_seen())
-            *outcome =
-                (struct outcome){CATENA_CANCELLED, "copy", cli_format("interrupted"), from, 0};
-        else if (!read_piece(source, buffer, &length, &status))
-            (void)fails(outcome, status, "fetch", from);
-    }
-    if (outcome->status == CATENA_OK)
-        (void)fails(outcome, catena_put_stream_commit(target, ret_info), "store", to);
-    else
-        catena_put_stream_abort(target);
+    return update_options(passage->cli, name->bucket, slice_of(name->key, name->key_length), op);
 }
 
-/* Any thread. With is_move the source is removed under the condition that it is what was read:
- * whoever has changed it meanwhile loses nothing. ret_info is the caller's to release. */
-static struct outcome copy_object(struct cli *cli, const struct name *from, const struct name *to,
-                                  const struct catena_op_options *condition, bool is_move,
-                                  const struct catena_version *id, struct catena_info *ret_info)
+static bool goes_on(void *context, const void *bytes, size_t length)
 {
-    struct catena_op_options which = CATENA_OP_OPTIONS_INIT;
-    if (id != NULL)
-        which.id = *id;
-    struct outcome outcome = {.status = CATENA_OK};
-    struct catena_get_stream *source = NULL;
-    struct catena_info info = {0};
-    enum catena_status status =
-        catena_get_stream_open(cli->client, from->bucket, from->key, from->key_length, 0,
-                               UINT64_MAX, &which, &source, &info);
-    if (fails(&outcome, status, "fetch", from))
-        return outcome;
-    /* What is encrypted is bound to its name. */
-    const char *problem = id != NULL ? NULL : unseal_problem(slice_of(info.meta, info.meta_length));
-    if (problem != NULL) {
-        catena_get_stream_close(source);
-        catena_info_release(&info);
-        return (struct outcome){CATENA_UNSUPPORTED, "copy", cli_format("%s", problem), from, 0};
-    }
-    struct catena_op_options op =
-        update_options(cli, to->bucket, slice_of(to->key, to->key_length), condition);
+    (void)context;
+    (void)bytes;
+    (void)length;
+    return !interrupt_seen();
+}
+
+static bool store(struct passage *passage, struct catena_stage_source *source)
+{
+    const struct name *to = passage->to;
+    const struct catena_info *info = source->info;
+    const struct catena_key target = {to->bucket, to->key, to->key_length};
+    struct catena_op_options op = options_for(passage, to, passage->condition);
+    struct catena_put_stream *stream = NULL;
     uint8_t meta[GW_META_BYTES_MAX];
-    op.meta = info.meta;
-    op.meta_length = info.meta_length;
-    if (cli_value(cli, "preserve") != NULL && preserve_copy(to->key, &info, meta, &op.meta_length))
+    if (cli_value(passage->cli, "preserve") != NULL &&
+        preserve_copy(to->key, info, meta, &op.meta_length))
         op.meta = meta;
-    char *buffer = cli_alloc(TRANSFER_PIECE_BYTES);
-    size_t length = 0;
-    if (!read_piece(source, buffer, &length, &status))
-        (void)fails(&outcome, status, "fetch", from);
-    else if (length == TRANSFER_PIECE_BYTES)
-        stream_object(cli, source, buffer, from, to, &op, ret_info, &outcome);
-    else
-        (void)fails(&outcome,
-                    catena_put(cli->client, to->bucket, to->key, to->key_length, buffer, length,
-                               &op, ret_info),
-                    "store", to);
-    free(buffer);
-    catena_get_stream_close(source);
-    if (is_move && outcome.status == CATENA_OK) {
-        struct catena_op_options unchanged =
-            update_options(cli, from->bucket, slice_of(from->key, from->key_length), NULL);
-        unchanged.condition = CATENA_IF_VERSION;
-        unchanged.version = info.version;
-        status =
-            catena_delete(cli->client, from->bucket, from->key, from->key_length, &unchanged, NULL);
-        if (status == CATENA_CONDITION_FAILED)
-            outcome = (struct outcome){
-                status, "remove",
-                cli_format("it was changed while it was copied; the copy has what it held before"),
-                from, 0};
-        else
-            (void)fails(&outcome, status, "remove", from);
+    source->progress = goes_on;
+    source->joins_parts = info->part_count == 0; /* its ETag may name parts that it lacks */
+    enum catena_status status = catena_stage(passage->cli->client, source, &target, &op, &stream);
+    if (status == CATENA_OK)
+        status = catena_put_stream_commit(stream, &passage->info);
+    passage->info.size = info->size;
+    return !(source->has_failed ? fails(passage, status, "fetch", passage->from)
+                                : fails(passage, status, "store", to));
+}
+
+/* Only what was read is removed: whoever has changed it meanwhile loses nothing. */
+static void remove_source(struct passage *passage, struct catena_version version)
+{
+    const struct name *from = passage->from;
+    struct catena_op_options op = options_for(passage, from, NULL);
+    op.condition = CATENA_IF_VERSION;
+    op.version = version;
+    enum catena_status status =
+        catena_delete(passage->cli->client, from->bucket, from->key, from->key_length, &op, NULL);
+    if (fails(passage, status, "remove", from) && status == CATENA_CONDITION_FAILED) {
+        free(passage->error);
+        passage->error =
+            cli_format("it was changed while it was copied; the copy has what it held before");
     }
-    outcome.size = info.size;
+}
+
+static void copy_once(struct passage *passage)
+{
+    const struct name *from = passage->from;
+    struct catena_op_options which = CATENA_OP_OPTIONS_INIT;
+    struct catena_stage_source source = CATENA_STAGE_SOURCE_INIT;
+    struct catena_info info = {0};
+    which.id = passage->id;
+    source.info = &info;
+    enum catena_status status =
+        catena_get_stream_open(passage->cli->client, from->bucket, from->key, from->key_length, 0,
+                               UINT64_MAX, &which, &source.stream, &info);
+    if (!fails(passage, status, "fetch", from) && store(passage, &source) && passage->is_move)
+        remove_source(passage, info.version);
+    catena_get_stream_close(source.stream);
     catena_info_release(&info);
-    return outcome;
+}
+
+/* Of two equal copies to one key, each may take the other's upload for one that a kill has left. */
+static void copy_object(struct passage *passage)
+{
+    copy_once(passage);
+    for (unsigned i = 1; i < POOL_RACES_MAX && passage->status == CATENA_NO_UPLOAD; i++) {
+        free(passage->error);
+        passage->error = NULL;
+        passage->status = CATENA_OK;
+        copy_once(passage);
+    }
 }
 
 static bool is_not_interrupted(void *context, uint64_t copied_bytes, uint64_t total_bytes)
@@ -164,31 +155,31 @@ static bool is_not_interrupted(void *context, uint64_t copied_bytes, uint64_t to
     return !interrupt_seen();
 }
 
-/* Any thread. A cluster without transactions gets a copy and a deletion instead. */
-static struct outcome move_object(struct cli *cli, const struct name *from, const struct name *to,
-                                  const struct catena_op_options *condition,
-                                  struct catena_info *ret_info)
+/* A cluster without transactions moves by a copy and a deletion. */
+static void pass(struct passage *passage)
 {
+    const struct name *from = passage->from;
+    const struct name *to = passage->to;
     const struct catena_key source = {from->bucket, from->key, from->key_length};
     const struct catena_key target = {to->bucket, to->key, to->key_length};
-    struct catena_op_options source_op =
-        update_options(cli, from->bucket, slice_of(from->key, from->key_length), NULL);
-    struct catena_op_options target_op =
-        update_options(cli, to->bucket, slice_of(to->key, to->key_length), condition);
+    struct catena_op_options source_op = options_for(passage, from, NULL);
+    struct catena_op_options target_op = options_for(passage, to, passage->condition);
     struct catena_rename_options options = CATENA_RENAME_OPTIONS_INIT;
     enum catena_rename_side side = CATENA_RENAME_NEITHER;
+    enum catena_status status = CATENA_UNSUPPORTED;
     options.source = &source_op;
     options.target = &target_op;
     options.progress = is_not_interrupted;
     options.renews_mtime = true; /* a lifecycle rule at the target must not expire it at once */
-    enum catena_status status =
-        catena_rename(cli->client, &source, &target, &options, ret_info, &side);
+    if (passage->is_move)
+        status =
+            catena_rename(passage->cli->client, &source, &target, &options, &passage->info, &side);
     if (status == CATENA_UNSUPPORTED)
-        return copy_object(cli, from, to, condition, true, NULL, ret_info);
-    struct outcome outcome = {.size = ret_info->size};
-    bool is_target = side == CATENA_RENAME_TARGET;
-    (void)fails(&outcome, status, is_target ? "store" : "move", is_target ? to : from);
-    return outcome;
+        copy_object(passage);
+    else if (side == CATENA_RENAME_TARGET)
+        (void)fails(passage, status, "store", to);
+    else
+        (void)fails(passage, status, "move", from);
 }
 
 static void print_copied(struct cli *cli, const struct name *to, const struct catena_info *info,
@@ -219,69 +210,51 @@ static bool is_on_both_sides(const struct name *from, const struct name *to)
            memcmp(from->key, to->key, to->key_length) == 0;
 }
 
-static enum cli_exit across_object(struct cli *cli, const struct name *from, const struct name *to,
-                                   const struct catena_op_options *op, bool is_move)
+/* Prints the version of the copy, or the error. */
+static enum cli_exit pass_alone(struct passage passage)
 {
-    if (is_on_both_sides(from, to))
-        return cli_error(cli, CLI_USAGE, "%s/%s is on both sides", to->bucket, to->key);
+    struct cli *cli = passage.cli;
     enum cli_exit exit = cli_open(cli);
     if (exit != CLI_OK)
         return exit;
     interrupt_catch();
-    struct catena_info info = {0};
-    struct outcome outcome = is_move ? move_object(cli, from, to, op, &info)
-                                     : copy_object(cli, from, to, op, false, NULL, &info);
-    if (outcome.status == CATENA_OK)
-        print_copied(cli, to, &info, is_move);
-    else if (interrupt_seen() && outcome.status == CATENA_CANCELLED)
+    pass(&passage);
+    if (passage.status == CATENA_OK)
+        print_copied(cli, passage.to, &passage.info, passage.is_move);
+    else if (interrupt_seen() && passage.status == CATENA_CANCELLED)
         exit = cli_error(cli, CLI_INTERRUPTED, "interrupted: nothing was stored");
     else
-        exit = cli_status_error(cli, outcome.status, outcome.error, "cannot %s %s/%s", outcome.verb,
-                                outcome.at->bucket, outcome.at->key);
-    if (exit == CLI_OK && strcmp(from->bucket, to->bucket) != 0)
-        plaintext_warn(cli, to->bucket);
-    free(outcome.error);
-    catena_info_release(&info);
+        exit = cli_status_error(cli, passage.status, passage.error, "cannot %s %s%s/%s",
+                                passage.verb, passage.from == passage.to ? "that version of " : "",
+                                passage.at->bucket, passage.at->key);
+    if (exit == CLI_OK && strcmp(passage.from->bucket, passage.to->bucket) != 0)
+        plaintext_warn(cli, passage.to->bucket);
+    passage_release(&passage);
     return exit;
 }
 
 enum cli_exit across_restore(struct cli *cli, const struct name *name, struct catena_version id)
 {
-    static const struct catena_op_options always = CATENA_OP_OPTIONS_INIT;
-    struct catena_info info = {0};
-    interrupt_catch();
-    struct outcome outcome = copy_object(cli, name, name, &always, false, &id, &info);
-    enum cli_exit exit = CLI_OK;
-    if (outcome.status == CATENA_OK)
-        print_copied(cli, name, &info, false);
-    else
-        exit =
-            cli_status_error(cli, outcome.status, outcome.error, "cannot %s that version of %s/%s",
-                             outcome.verb, name->bucket, name->key);
-    free(outcome.error);
-    catena_info_release(&info);
-    return exit;
+    return pass_alone((struct passage){.cli = cli, .from = name, .to = name, .id = id});
 }
 
-/* Any thread. */
 static void copy_counted(struct copy *copy, const struct name *from, const struct name *to,
                          const struct catena_op_options *op, bool is_move)
 {
-    struct catena_info info = {0};
+    struct passage passage = {
+        .cli = copy->cli, .from = from, .to = to, .condition = op, .is_move = is_move};
     if (strcmp(from->bucket, to->bucket) != 0)
         copy_goes_into(copy, to);
-    struct outcome outcome = is_move ? move_object(copy->cli, from, to, op, &info)
-                                     : copy_object(copy->cli, from, to, op, false, NULL, &info);
-    if (outcome.status == CATENA_OK)
-        copy_done(copy, outcome.size);
-    else if (outcome.status == CATENA_CONDITION_FAILED && copy->options->keeps_existing)
+    pass(&passage);
+    if (passage.status == CATENA_OK)
+        copy_done(copy, passage.info.size);
+    else if (passage.status == CATENA_CONDITION_FAILED && copy->options->keeps_existing)
         copy->skipped++;
-    else
-        copy_failed(copy, cli_exit_of(outcome.status),
-                    cli_format("cannot %s %s/%s: %s", outcome.verb, outcome.at->bucket,
-                               outcome.at->key, outcome.error));
-    free(outcome.error);
-    catena_info_release(&info);
+    else if (passage.status != CATENA_CANCELLED || !interrupt_seen())
+        copy_failed(copy, cli_exit_of(passage.status),
+                    cli_format("cannot %s %s/%s: %s", passage.verb, passage.at->bucket,
+                               passage.at->key, passage.error));
+    passage_release(&passage);
 }
 
 void across_object_within(struct copy *copy, const struct name *from, const struct name *to,
@@ -297,23 +270,25 @@ void across_object_within(struct copy *copy, const struct name *from, const stru
         (void)copy_only_tells_store(copy, to, op);
 }
 
-static struct name with_key(const struct name *directory, const char *key)
-{
-    struct name name = *directory;
-    name.key = key;
-    name.key_length = strlen(key);
-    return name;
-}
+/* ---- trees ---- */
 
-static bool is_unchanged(const struct job *job)
+/* Whether the target has the bytes already. If so, it is given the metadata. */
+static bool has_object(const struct job *job)
 {
     const struct tree *tree = job->tree;
-    struct catena_client *client = tree->copy->cli->client;
+    struct copy *copy = tree->copy;
+    struct catena_client *client = copy->cli->client;
     if (job->target == NULL || !job->has_attributes)
         return false;
     struct content_object source = {client, tree->from->bucket, job->from, &job->content};
     struct content_object target = {client, tree->to->bucket, job->to, &job->target->content};
-    return content_is_in_object(&source, &target);
+    const struct copy_change change = {
+        .version = job->target->version, .meta = job->meta, .source = SYNC_FROM_OBJECTS};
+    if (!content_is_in_object(&source, &target))
+        return false;
+    copy->unchanged += job->meta == NULL;
+    return job->meta == NULL || copy_only_tells(copy, "update", tree->to->bucket, job->to) ||
+           copy_update_attributes(copy, job->to, &change);
 }
 
 static void copy_if_different(const struct job *job)
@@ -321,15 +296,14 @@ static void copy_if_different(const struct job *job)
     const struct tree *tree = job->tree;
     struct copy *copy = tree->copy;
     struct catena_op_options op = CATENA_OP_OPTIONS_INIT;
-    struct name from = with_key(tree->from, job->from);
-    struct name to = with_key(tree->to, job->to);
+    struct name from = name_with_key(tree->from, job->from);
+    struct name to = name_with_key(tree->to, job->to);
     if (copy->options->keeps_existing)
         op.condition = CATENA_IF_ABSENT;
-    if (is_unchanged(job))
-        copy->unchanged++;
-    else if (!pool_goes_on(&copy->pool) || copy_keeps_existing(copy, to.bucket, to.key))
+    if (has_object(job) || !pool_goes_on(&copy->pool) ||
+        copy_keeps_existing(copy, to.bucket, to.key))
         return;
-    else if (job->target != NULL && job->target->content.is_sealed && !job->content.is_sealed)
+    if (job->target != NULL && job->target->content.is_sealed && !job->content.is_sealed)
         copy_failed(copy, CLI_FAILED,
                     cli_format("cannot store %s/%s: it is encrypted, and its source is not: copy "
                                "it through a gateway (catena cp makes it a plaintext object)",
@@ -344,6 +318,7 @@ static void run_job(void *context)
     struct copy *copy = job->tree->copy;
     if (pool_goes_on(&copy->pool))
         copy_if_different(job);
+    buf_unref(job->meta);
     free(job->from);
     free(job->to);
     free(job);
@@ -383,16 +358,26 @@ static bool start(void *context, const struct catena_list_item *item)
     struct copy *copy = tree->copy;
     if (copy_skips_journal(copy, item->key + tree->from->key_length))
         return true;
+    copy_check_rules(copy, item->key + tree->from->key_length);
     char *to = target_key_of(tree, item);
     const char *problem = strlen(item->key) != item->key_length ? "the key holds a zero byte"
                                                                 : name_key_problem(to, strlen(to));
     if (problem != NULL) {
         if (to[0] != '\0' || !is_mere_mark(tree, item))
-            copy_failed(
-                copy, CLI_FAILED,
-                cli_format("cannot copy %s/%s: %s", tree->from->bucket, item->key, problem));
+            copy_failed(copy, CLI_FAILED,
+                        cli_format("cannot %s %s/%s: %s", tree->is_move ? "move" : "copy",
+                                   tree->from->bucket, item->key, problem));
         free(to);
         return pool_goes_on(&copy->pool);
+    }
+    if (tree->is_move && copy->options->is_dry_run) {
+        struct name from = name_with_key(tree->from, item->key);
+        struct name target = name_with_key(tree->to, to);
+        enum cli_exit exit = preview_move_listed(copy->cli, &from, &target);
+        if (exit != CLI_OK)
+            copy_failed(copy, exit, NULL);
+        free(to);
+        return exit == CLI_OK;
     }
     /* A large object is a stream, of which a few pieces are in memory. */
     uint64_t pooled = item->size < COPY_WHOLE_BYTES ? item->size : COPY_WHOLE_BYTES;
@@ -409,6 +394,10 @@ static bool start(void *context, const struct catena_list_item *item)
         .target = sync_want(&tree->sync, to),
     };
     job->has_attributes = job->target != NULL && has_attributes(copy, item, job->target);
+    struct slice meta = slice_of(item->meta, item->meta_length);
+    if (job->has_attributes &&
+        metadata_digest(meta, to, SYNC_FROM_OBJECTS) != job->target->metadata)
+        job->meta = buf_copy(meta);
     pool_run(&copy->pool, pooled, run_job, job);
     return pool_goes_on(&copy->pool);
 }
@@ -449,17 +438,10 @@ enum cli_exit across_tree_within(struct copy *copy, const struct name *from, con
     return refusal;
 }
 
-static enum cli_exit across_tree(struct cli *cli, const struct name *from, const struct name *to,
-                                 bool is_move)
-{
-    const struct copy_options everything = {0};
-    struct copy copy;
-    enum cli_exit exit = copy_begin(&copy, cli, &everything, to->bucket);
-    return exit == CLI_OK ? copy_finish(&copy, across_tree_within(&copy, from, to, is_move)) : exit;
-}
+/* ---- operands ---- */
 
-static enum cli_exit run_object(struct cli *cli, const char *from, const char *to,
-                                const struct catena_op_options *op, bool is_move)
+enum cli_exit across_object(struct cli *cli, const char *from, const char *to,
+                            const struct catena_op_options *op, bool is_move)
 {
     struct name source;
     struct name target;
@@ -469,29 +451,41 @@ static enum cli_exit run_object(struct cli *cli, const char *from, const char *t
         return exit;
     char *full = name_of_target(to, source.key);
     exit = name_parse(cli, full, true, &target);
-    if (exit == CLI_OK)
-        exit = across_object(cli, &source, &target, op, is_move);
+    if (exit == CLI_OK && is_on_both_sides(&source, &target))
+        exit = cli_error(cli, CLI_USAGE, "%s/%s is on both sides", target.bucket, target.key);
+    else if (exit == CLI_OK && preview_is_on(cli))
+        exit = preview_move_across(cli, &source, &target);
+    else if (exit == CLI_OK)
+        exit = pass_alone((struct passage){
+            .cli = cli, .from = &source, .to = &target, .condition = op, .is_move = is_move});
     free(full);
     return exit;
 }
 
-enum cli_exit across_run(struct cli *cli, const char *from, const char *to, bool is_tree,
-                         const struct catena_op_options *op, bool is_move)
+enum cli_exit across_move_tree(struct cli *cli, const char *from, const char *to)
 {
+    const struct copy_options options = {.is_dry_run = preview_is_on(cli)};
+    struct copy copy;
     struct name source;
     struct name target;
     char *source_key = NULL;
     char *target_key = NULL;
-    if (!is_tree)
-        return run_object(cli, from, to, op, is_move);
     enum cli_exit exit = name_parse(cli, from, false, &source);
     if (exit == CLI_OK)
         exit = name_parse(cli, to, false, &target);
+    if (exit == CLI_OK)
+        exit = copy_begin(&copy, cli, &options, target.bucket);
     if (exit != CLI_OK)
         return exit;
     name_make_directory(&source, &source_key);
     name_make_directory(&target, &target_key);
-    exit = across_tree(cli, &source, &target, is_move);
+    exit = across_tree_within(&copy, &source, &target, true);
+    if (options.is_dry_run && exit == CLI_OK) { /* it has no summary */
+        pool_close(&copy.pool);
+        exit = interrupt_seen() ? CLI_INTERRUPTED : copy.exit;
+    } else {
+        exit = copy_finish(&copy, exit);
+    }
     free(target_key);
     free(source_key);
     return exit;

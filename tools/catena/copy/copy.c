@@ -42,11 +42,14 @@ char *copy_path(const struct copy *copy, const char *path)
     return cli_format("%s/%s", copy->directory, path);
 }
 
-void copy_moved(void *context, uint64_t bytes)
+struct transfer copy_transfer(struct copy *copy, const struct name *name, const char *path)
 {
-    struct copy *copy = context;
-    copy->pool.bytes += bytes;
-    pool_pump(&copy->pool);
+    return (struct transfer){.cli = copy->cli,
+                             .name = name,
+                             .path = path,
+                             .pool = &copy->pool,
+                             .expects_condition = copy->options->keeps_existing,
+                             .keep = &copy->keep};
 }
 
 void copy_done(struct copy *copy, uint64_t bytes)
@@ -209,10 +212,23 @@ void copy_goes_into(struct copy *copy, const struct name *name)
         text_format(copy->target_bucket, sizeof copy->target_bucket, "%s", name->bucket);
 }
 
-void copy_clear(void *context)
+void copy_check_rules(struct copy *copy, const char *path)
 {
-    struct copy *copy = context;
+    const struct filter *filter = &copy->options->filter;
+    struct filter_override found;
+    if (!filter_overrides(filter, path, &found))
+        return;
+    if (copy->warned == NULL)
+        copy->warned =
+            memset(cli_alloc(filter->count * sizeof(bool)), 0, filter->count * sizeof(bool));
+    if (copy->warned[found.exclude_index])
+        return;
+    copy->warned[found.exclude_index] = true;
     progress_clear(&copy->pool.progress);
+    cli_warn(copy->cli,
+             "--include '%s' overrides --exclude '%s', so %s and the like are not left out; to "
+             "leave out that directory, give the --exclude first",
+             found.include, found.exclude, path);
 }
 
 void copy_walk(struct copy *copy, const struct name *source,
@@ -293,12 +309,17 @@ static void note_removed(const struct copy *copy)
 enum cli_exit copy_finish(struct copy *copy, enum cli_exit refusal)
 {
     pool_close(&copy->pool);
-    if (refusal != CLI_OK)
+    free(copy->warned);
+    uint64_t elapsed = progress_elapsed_ms(&copy->pool.progress);
+    if (refusal != CLI_OK) {
+        copy->exit = refusal;
+        if (copy->cli->is_json && copy->options->deletes && refusal != CLI_USAGE)
+            print_json(copy, elapsed);
         return refusal;
+    }
     keep_report(&copy->keep, copy->cli);
     if (interrupt_seen() && copy->exit == CLI_OK)
         copy->exit = CLI_INTERRUPTED;
-    uint64_t elapsed = progress_elapsed_ms(&copy->pool.progress);
     cli_done(copy->cli, "%" PRIu64 " files were copied", copy->pool.files);
     if (copy->cli->is_json)
         print_json(copy, elapsed);

@@ -10,7 +10,7 @@
 #include "tools/catena/common/pool.h"
 #include "tools/catena/common/unseal.h"
 #include "tools/catena/copy/copy_options.h"
-#include "tools/catena/copy/keep.h"
+#include "tools/catena/copy/transfer.h"
 
 /* Larger objects go one at a time, as streams; smaller ones many at a time, as wholes. */
 enum { COPY_WHOLE_BYTES = 4194304, COPY_IN_FLIGHT = 256, COPY_IN_FLIGHT_BYTES = 33554432 };
@@ -23,6 +23,7 @@ struct copy {
     char target_bucket[BOUND_BUCKET_NAME_MAX + 1];
     atomic_bool has_target_bucket; /* new data goes into it */
     const char *directory;         /* the local side */
+    bool *warned;                  /* for each rule of the filter; NULL: of none */
     struct keep keep;
     struct pool pool;
     /* Any thread may add to these, as to the pool's files and bytes. */
@@ -39,7 +40,7 @@ struct copy {
 enum cli_exit copy_begin(struct copy *copy, struct cli *cli, const struct copy_options *options,
                          const char *what);
 /* Waits for everything in flight and prints the summary. refusal other than CLI_OK: the copy did
- * not start, and that was printed; it is returned without a summary. */
+ * not start, and that was printed; only sync --delete --json has a summary then. */
 enum cli_exit copy_finish(struct copy *copy, enum cli_exit refusal);
 
 /* Any thread may call these. They take `text`. */
@@ -71,8 +72,11 @@ void copy_goes_into(struct copy *copy, const struct name *name);
 char *copy_path(const struct copy *copy, const char *path);
 
 /* The rest is for the main thread. */
-void copy_moved(void *copy, uint64_t bytes);
-void copy_clear(void *copy);
+/* One file as a part of the copy; give its outcome to copy_transferred(). */
+struct transfer copy_transfer(struct copy *copy, const struct name *name, const char *path);
+/* For a path that the rules select. Warns, once for each --exclude, if it lies in a directory that
+ * this excludes. */
+void copy_check_rules(struct copy *copy, const char *path);
 /* Visits the objects of a source that the filter selects, as walk_tree() does. A listing that fails
  * or is empty is a failure of the copy. */
 void copy_walk(struct copy *copy, const struct name *source,

@@ -5,6 +5,7 @@
 
 #include "tools/catena/common/preserve.h"
 #include "tools/catena/common/update.h"
+#include "tools/catena/common/versions.h"
 #include "tools/catena/copy/upload.h"
 #include "tools/shared/sealed_meta.h"
 
@@ -24,29 +25,36 @@ static bool is_lost_race(enum catena_status status)
     return status == CATENA_CONDITION_FAILED || status == CATENA_NO_KEY;
 }
 
-/* Gives the object that `info` describes the file's attributes. False: as copy_update_attributes().
- */
-static bool restamp(struct copy *copy, const char *key, const struct stat *file,
+/* Changes the object that `info` describes. False: as copy_update_attributes(). */
+static bool restamp(struct copy *copy, const char *key, const struct copy_change *change,
                     const struct catena_info *info)
 {
     const char *bucket = copy->name->bucket;
+    const struct stat *file = change->file;
     uint8_t meta[GW_META_BYTES_MAX];
+    struct slice old = slice_of(info->meta, info->meta_length);
     struct catena_op_options op = update_options(copy->cli, bucket, slice_of_text(key), NULL);
     struct catena_op_options in_place;
     op.condition = CATENA_IF_VERSION;
     op.version = info->version;
     op.meta = meta;
-    if (!preserve_write(key, file, slice_of(info->meta, info->meta_length), info, meta,
-                        &op.meta_length)) {
+    if (change->meta != NULL) {
+        if (!metadata_replace(old, buf_slice(change->meta), change->source, meta, &op.meta_length))
+            return false;
+        old = slice_of(meta, op.meta_length);
+    }
+    if (file != NULL && !preserve_write(key, file, old, info, meta, &op.meta_length)) {
         pool_say(&copy->pool, CLI_OK, upload_unpreserved_remark(key));
-        copy->unchanged++;
-        return true;
+        if (change->meta == NULL) {
+            copy->unchanged++;
+            return true;
+        }
     }
     in_place = op;
     in_place.protection = NULL; /* --retain is for new versions */
     enum catena_status status =
-        catena_restamp(copy->cli->client, bucket, key, strlen(key), false, &in_place, NULL);
-    if (status == CATENA_PROTECTED && S_ISDIR(file->st_mode))
+        catena_restamp(copy->cli->client, bucket, key, strlen(key), file == NULL, &in_place, NULL);
+    if (status == CATENA_PROTECTED && file != NULL && S_ISDIR(file->st_mode))
         status = catena_put(copy->cli->client, bucket, key, strlen(key), "", 0, &op, NULL);
     else if (status == CATENA_PROTECTED)
         return false;
@@ -55,16 +63,15 @@ static bool restamp(struct copy *copy, const char *key, const struct stat *file,
     return !is_lost_race(status);
 }
 
-bool copy_update_attributes(struct copy *copy, const char *key, const struct stat *status,
-                            struct catena_version version)
+bool copy_update_attributes(struct copy *copy, const char *key, const struct copy_change *change)
 {
     struct catena_info info = {0};
     enum catena_status found =
         catena_stat(copy->cli->client, copy->name->bucket, key, strlen(key), NULL, &info);
     bool is_settled = found != CATENA_NO_KEY;
     if (found == CATENA_OK)
-        is_settled = info.version.epoch == version.epoch && info.version.lsn == version.lsn &&
-                     restamp(copy, key, status, &info);
+        is_settled =
+            versions_equal(info.version, change->version) && restamp(copy, key, change, &info);
     else if (is_settled)
         report(copy, found, key);
     catena_info_release(&info);
@@ -90,7 +97,7 @@ static bool update_marker(struct copy *copy, const char *key, const struct stat 
                                 "there, and stays",
                                 copy->options->preserves ? "" : "empty ", copy->name->bucket, key));
     else if (copy->options->preserves)
-        is_settled = restamp(copy, key, directory, &info);
+        is_settled = restamp(copy, key, &(struct copy_change){.file = directory}, &info);
     else
         copy_done(copy, 0);
     catena_info_release(&info);

@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "base/hash.h"
+#include "base/sealed.h"
 #include "tools/catena/copy/download.h"
 #include "tools/catena/copy/local_tree.h"
 #include "tools/catena/copy/nested.h"
@@ -161,20 +162,10 @@ static void fetch_small(struct tree *tree, const char *key, const char *path, ui
 static void fetch_large(struct tree *tree, const char *key, const struct local_place *place)
 {
     struct copy *copy = tree->copy;
-    struct name name = *copy->name;
+    struct name name = name_with_key(copy->name, key);
     struct catena_info info = {0};
-    name.key = key;
-    name.key_length = strlen(key);
-    struct transfer transfer = {
-        .cli = copy->cli,
-        .name = &name,
-        .path = place->path,
-        .moved = copy_moved,
-        .before_error = copy_clear,
-        .context = copy,
-        .keep = &copy->keep,
-        .unseal = tree->unseal,
-    };
+    struct transfer transfer = copy_transfer(copy, &name, place->path);
+    transfer.unseal = tree->unseal;
     copy_transferred(copy, transfer_down_file(&transfer, place, 0, UINT64_MAX, &info));
     catena_info_release(&info);
 }
@@ -339,18 +330,27 @@ static bool has_same_bytes(const struct copy *copy, const struct catena_list_ite
            content_is_in_file(&stored, *ret_fd, (uint64_t)status->st_size);
 }
 
-static void update_attributes(struct copy *copy, const struct catena_list_item *item,
+/* wanted or meta NULL: that stays. False: the file does not take the metadata, and nothing was
+ * reported. */
+static bool update_attributes(struct copy *copy, const struct catena_list_item *item,
                               const struct local_place *place, int fd,
-                              const struct preserved *wanted)
+                              const struct preserved *wanted, const struct slice *meta)
 {
+    struct content content = content_of(item);
+    uint64_t checksum = 0;
     if (copy_only_tells(copy, "update", copy->name->bucket, item->key))
-        return;
-    int why = fd >= 0 ? preserve_apply(fd, NULL, wanted)
-                      : preserve_apply(place->directory, place->name, wanted);
+        return true;
+    if (meta != NULL && !(content_checksum(fd, 0, content_size(&content), &checksum) &&
+                          keep_replace(&copy->keep, fd, place, *meta, checksum)))
+        return false;
+    int why = wanted == NULL ? 0
+              : fd >= 0      ? preserve_apply(fd, NULL, wanted)
+                             : preserve_apply(place->directory, place->name, wanted);
     if (why == 0)
         copy_done(copy, 0);
     else
         copy_failed(copy, CLI_FAILED, download_attributes_error(place->path, why));
+    return true;
 }
 
 /* Whether the object's bytes are there already. If so, the file is given its attributes. */
@@ -367,12 +367,22 @@ static bool has_file(struct copy *copy, const struct catena_list_item *item,
         (type == (wanted.mode & S_IFMT) || type == download_type(&copy->keep, wanted.mode)) &&
         has_same_bytes(copy, item, place, &status, &fd);
     struct preserved found = preserve_of_file(&status);
-    if (is_there && (!copy->options->preserves || preserve_is_met(&wanted, &found)))
+    uint8_t plain[GW_META_BYTES_MAX];
+    struct slice meta = slice_of(item->meta, item->meta_length);
+    bool is_ciphertext = meta_is_sealed(meta) && (uint64_t)status.st_size == item->size;
+    if (meta_is_sealed(meta)) {
+        meta.data = memcpy(plain, meta.data, meta.length);
+        unseal_meta(plain, meta.length);
+    }
+    bool lacks_metadata =
+        is_there && fd >= 0 && !is_ciphertext && keep_differs(fd, place->path, meta);
+    bool lacks_attributes = copy->options->preserves && !preserve_is_met(&wanted, &found);
+    if (is_there && !lacks_metadata && !lacks_attributes)
         copy->unchanged++;
-    else if (is_there && status.st_nlink == 1)
-        update_attributes(copy, item, place, fd, &wanted);
-    else /* a change in place would also change the file's other names, such as in a snapshot */
-        is_there = false;
+    else if (is_there) /* a change in place would also reach its other names, as in a snapshot */
+        is_there = status.st_nlink == 1 &&
+                   update_attributes(copy, item, place, fd, lacks_attributes ? &wanted : NULL,
+                                     lacks_metadata ? &meta : NULL);
     if (fd >= 0)
         (void)close(fd);
     return is_there;
@@ -452,6 +462,7 @@ static void fetch(struct tree *tree, const struct catena_list_item *item)
 static bool visit(void *context, const struct catena_list_item *item)
 {
     struct tree *tree = context;
+    copy_check_rules(tree->copy, item->key + tree->copy->name->key_length);
     fetch(tree, item);
     pool_pump(&tree->copy->pool);
     return pool_goes_on(&tree->copy->pool);

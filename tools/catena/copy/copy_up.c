@@ -130,20 +130,10 @@ static bool send_small(struct copy *copy, struct upload *upload)
 
 static void send_stream(struct copy *copy, struct upload *upload)
 {
-    struct name name = *copy->name;
+    struct name name = name_with_key(copy->name, upload->key);
     struct catena_info info = {0};
     struct catena_op_options op = condition_of(copy);
-    name.key = upload->key;
-    name.key_length = strlen(upload->key);
-    struct transfer transfer = {
-        .cli = copy->cli,
-        .name = &name,
-        .path = upload->path,
-        .moved = copy_moved,
-        .before_error = copy_clear,
-        .context = copy,
-        .expects_condition = copy->options->keeps_existing,
-    };
+    const struct transfer transfer = copy_transfer(copy, &name, upload->path);
     copy_transferred(copy, transfer_up_file(&transfer, upload, &op, &info));
     catena_info_release(&info);
 }
@@ -172,11 +162,12 @@ struct change {
     char *path;
     char *key;
     struct stat status;
-    struct catena_version version;
+    struct copy_change what;
 };
 
 static void change_free(struct change *change)
 {
+    buf_unref(change->what.meta);
     free(change->path);
     free(change->key);
     free(change);
@@ -191,7 +182,7 @@ static void run_change(void *context)
     if (pool_goes_on(&copy->pool) && S_ISDIR(change->status.st_mode))
         copy_store_marker(copy, change->key, &change->status);
     else if (pool_goes_on(&copy->pool))
-        is_settled = copy_update_attributes(copy, change->key, &change->status, change->version);
+        is_settled = copy_update_attributes(copy, change->key, &change->what);
     if (is_settled) {
         change_free(change);
     } else {
@@ -202,9 +193,17 @@ static void run_change(void *context)
     }
 }
 
-/* object NULL: there is none, as far as is known. */
+static bool lacks_attributes(const struct copy *copy, const struct sync_entry *object,
+                             const struct stat *status)
+{
+    struct preserved wanted = preserve_of_file(status);
+    return copy->options->preserves && !preserve_is_met(&wanted, &object->attributes);
+}
+
+/* object NULL: there is none, as far as is known. meta NULL: its metadata stays. */
 static void start_change(struct tree *tree, const char *path, const char *key,
-                         const struct stat *status, const struct sync_entry *object)
+                         const struct stat *status, const struct sync_entry *object,
+                         const struct slice *meta)
 {
     struct copy *copy = tree->copy;
     if (copy_only_tells(copy, object != NULL ? "update" : "store", copy->name->bucket, key) ||
@@ -216,16 +215,13 @@ static void start_change(struct tree *tree, const char *path, const char *key,
         .path = cli_format("%s", path),
         .key = cli_format("%s", key),
         .status = *status,
-        .version = object != NULL ? object->version : (struct catena_version){0},
+        .what = {.meta = meta != NULL ? buf_copy(*meta) : NULL, .source = SYNC_FROM_FILES},
     };
+    if (object != NULL) {
+        change->what.version = object->version;
+        change->what.file = lacks_attributes(copy, object, status) ? &change->status : NULL;
+    }
     pool_run(&copy->pool, 0, run_change, change);
-}
-
-static bool lacks_attributes(const struct copy *copy, const struct sync_entry *object,
-                             const struct stat *status)
-{
-    struct preserved wanted = preserve_of_file(status);
-    return copy->options->preserves && !preserve_is_met(&wanted, &object->attributes);
 }
 
 /* ---- what differs ---- */
@@ -262,6 +258,27 @@ static void refuse_decryption(struct copy *copy, const struct sync_entry *object
                                : " in a way that does not show whether the file differs"));
 }
 
+/* The object has the file's bytes. A file without any S3 metadata leaves the object's alone: it may
+ * come from a file system that keeps none. */
+static void update_if_different(struct tree *tree, const char *path, struct upload *upload,
+                                const struct sync_entry *object)
+{
+    struct copy *copy = tree->copy;
+    bool has_metadata = upload->fd >= 0 && keep_has_any(upload->fd);
+    char *error = NULL;
+    if (has_metadata && !upload_describe(upload, copy->cli, &copy->keep, &error)) {
+        copy_failed(copy, CLI_FAILED, error);
+        return;
+    }
+    struct slice meta = slice_of(upload->meta, upload->meta_length);
+    bool differs =
+        has_metadata && metadata_digest(meta, upload->key, SYNC_FROM_FILES) != object->metadata;
+    if (differs || lacks_attributes(copy, object, &upload->status))
+        start_change(tree, path, upload->key, &upload->status, object, differs ? &meta : NULL);
+    else
+        copy->unchanged++;
+}
+
 /* may_stay: an object with the same bytes is left in place. */
 static void send_if_different(struct tree *tree, const char *path, struct upload *upload,
                               bool may_stay)
@@ -273,10 +290,8 @@ static void send_if_different(struct tree *tree, const char *path, struct upload
     bool is_same_type = type == (upload->status.st_mode & S_IFMT);
     char *error = NULL;
     upload->replaces_other_bytes = object != NULL && may_stay && !is_same;
-    if (is_same && is_same_type && lacks_attributes(copy, object, &upload->status))
-        start_change(tree, path, upload->key, &upload->status, object);
-    else if (is_same && is_same_type)
-        copy->unchanged++;
+    if (is_same && is_same_type)
+        update_if_different(tree, path, upload, object);
     else if (!upload_describe(upload, copy->cli, &copy->keep, &error))
         copy_failed(copy, CLI_FAILED, error);
     else if (is_same && type == type_to_store(upload))
@@ -422,6 +437,7 @@ static local_findings visit(void *context, const struct local_entry *file)
     struct copy *copy = tree->copy;
     if (!is_selected(copy, file->path))
         return 0;
+    copy_check_rules(copy, file->path);
     if (copy_skips_journal(copy, file->path))
         return HAS_KEY; /* so that its directories get no markers for being empty */
     if (copy->keep.is_sidecar && keep_is_sidecar(file->name)) {
@@ -458,7 +474,7 @@ static local_findings leave(void *context, const struct local_entry *directory,
                                      lacks_attributes(copy, object, &directory->status));
     if (is_due &&
         !(copy->options->is_dry_run && copy_keeps_existing(copy, copy->name->bucket, key)))
-        start_change(tree, directory->path, key, &directory->status, object);
+        start_change(tree, directory->path, key, &directory->status, object, NULL);
     free(key);
     return HAS_KEY;
 }

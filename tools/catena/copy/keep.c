@@ -22,7 +22,8 @@
 #define CHECKSUM_COMMENT "# checksum of the file: "
 #define USER_PREFIX "meta."
 enum { CHECKSUM_DIGITS = 16 };
-/* Of names and values that the cluster takes, every byte may be %XX. */
+/* Enough for nearly every file. The kernel allocates as much as a call offers. */
+enum { USUAL_BYTES = 512 };
 
 void keep_init(struct keep *keep, bool is_sidecar)
 {
@@ -232,24 +233,35 @@ static void read_checksum(const char *digits, size_t length, struct kept *kept)
     kept->checksum = strtoull(text, NULL, 16);
 }
 
-/* Calls that ask for the size first may find more a moment later, so there is one buffer for all.
- */
+/* names: XATTR_LIST_MAX bytes. A file system without attributes has none. */
+static ssize_t list_extended(int fd, char *names)
+{
+    ssize_t length = flistxattr(fd, names, USUAL_BYTES);
+    if (length < 0 && errno == ERANGE)
+        length = flistxattr(fd, names, XATTR_LIST_MAX);
+    return length < 0 && (errno == ENOTSUP || errno == ENOSYS) ? 0 : length;
+}
+
+static bool is_ours(const char *name)
+{
+    return strncmp(name, KEEP_PREFIX, strlen(KEEP_PREFIX)) == 0;
+}
+
 static bool read_extended(int fd, const char *path, struct kept *kept, char **ret_error)
 {
-    ssize_t length = flistxattr(fd, NULL, 0);
-    if (length == 0 || (length < 0 && (errno == ENOTSUP || errno == ENOSYS)))
-        return true;
-    char *names = cli_alloc(XATTR_LIST_MAX);
-    char *value = cli_alloc(XATTR_SIZE_MAX);
+    char names[XATTR_LIST_MAX];
+    char value[XATTR_SIZE_MAX];
     bool is_good = true;
-    length = flistxattr(fd, names, XATTR_LIST_MAX);
+    ssize_t length = list_extended(fd, names);
     if (length < 0)
         is_good = failed(path, errno, ret_error);
     for (const char *name = names; is_good && name < names + length; name += strlen(name) + 1) {
         bool is_checksum = strcmp(name, CHECKSUM_ATTRIBUTE) == 0;
-        if (!is_checksum && strncmp(name, KEEP_PREFIX, strlen(KEEP_PREFIX)) != 0)
+        if (!is_checksum && !is_ours(name))
             continue;
-        ssize_t got = fgetxattr(fd, name, value, XATTR_SIZE_MAX);
+        ssize_t got = fgetxattr(fd, name, value, USUAL_BYTES);
+        if (got < 0 && errno == ERANGE)
+            got = fgetxattr(fd, name, value, XATTR_SIZE_MAX);
         if (got >= 0 && is_checksum)
             read_checksum(value, (size_t)got, kept);
         else if (got >= 0)
@@ -258,8 +270,6 @@ static bool read_extended(int fd, const char *path, struct kept *kept, char **re
         else if (errno != ENODATA)
             is_good = failed(path, errno, ret_error);
     }
-    free(value);
-    free(names);
     return is_good;
 }
 
@@ -304,4 +314,63 @@ bool keep_read(const struct keep *keep, int fd, const char *path, struct kept *r
 {
     return keep->is_sidecar ? read_sidecar(path, ret_kept, ret_error)
                             : read_extended(fd, path, ret_kept, ret_error);
+}
+
+/* ---- a file whose bytes stay ---- */
+
+bool keep_has_any(int fd)
+{
+    char names[XATTR_LIST_MAX];
+    ssize_t length = list_extended(fd, names);
+    for (ssize_t at = 0; at < length; at += (ssize_t)strlen(names + at) + 1)
+        if (is_ours(names + at))
+            return true;
+    return false;
+}
+
+/* Whether `all` has each of `some` that counts. */
+static bool has_all(const struct attributes *all, const struct attributes *some, const char *path)
+{
+    for (size_t i = 0; i < some->count; i++) {
+        const struct attribute *one = &some->items[i];
+        bool has = is_file_field(one) || is_guessed_type(one, path);
+        for (size_t j = 0; j < all->count && !has; j++)
+            has = strcmp(all->items[j].name, one->name) == 0 &&
+                  slice_equal(slice_of(all->items[j].value, all->items[j].length),
+                              slice_of(one->value, one->length));
+        if (!has)
+            return false;
+    }
+    return true;
+}
+
+bool keep_differs(int fd, const char *path, struct slice meta)
+{
+    struct attributes wanted;
+    struct kept kept = {0};
+    char *error = NULL;
+    attributes_from_meta(meta, &wanted);
+    bool differs =
+        read_extended(fd, path, &kept, &error) &&
+        !(has_all(&kept.attributes, &wanted, path) && has_all(&wanted, &kept.attributes, path));
+    free(error);
+    attributes_release(&kept.attributes);
+    attributes_release(&wanted);
+    return differs && (fgetxattr(fd, CHECKSUM_ATTRIBUTE, NULL, 0) >= 0 || errno == ENODATA);
+}
+
+bool keep_replace(struct keep *keep, int fd, const struct local_place *place, struct slice meta,
+                  uint64_t checksum)
+{
+    char names[XATTR_LIST_MAX];
+    char *error = NULL;
+    if (fremovexattr(fd, CHECKSUM_ATTRIBUTE) != 0 && errno != ENODATA)
+        return false;
+    ssize_t length = list_extended(fd, names);
+    for (ssize_t at = 0; at < length; at += (ssize_t)strlen(names + at) + 1)
+        if (is_ours(names + at) && fremovexattr(fd, names + at) != 0 && errno != ENODATA)
+            return false;
+    bool is_written = keep_write(keep, fd, place, meta, checksum, &error);
+    free(error);
+    return is_written;
 }

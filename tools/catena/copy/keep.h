@@ -44,6 +44,14 @@ bool keep_write(struct keep *keep, int fd, const struct local_place *place, stru
 /* *ret_kept is all zeros before. False: as above. */
 bool keep_read(const struct keep *keep, int fd, const char *path, struct kept *ret_kept,
                char **ret_error);
+/* Whether the file has extended attributes that keep_read() would return. */
+bool keep_has_any(int fd);
+/* Whether the file's extended attributes are not those of `meta`. Mode, owner, times and the
+ * content type that the path gives do not count. False on a file system without attributes. */
+bool keep_differs(int fd, const char *path, struct slice meta);
+/* Gives them to a file that is in place, as keep_write() does. False: it may not be changed. */
+bool keep_replace(struct keep *keep, int fd, const struct local_place *place, struct slice meta,
+                  uint64_t checksum);
 /* Drops the attributes that are wrong for other bytes. */
 void keep_forget_bytes(struct attributes *attributes);
 /* The remark, if there is something to tell. */

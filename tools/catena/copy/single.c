@@ -12,28 +12,8 @@
 #include "base/sealed.h"
 #include "tools/catena/common/local.h"
 #include "tools/catena/common/plaintext.h"
-#include "tools/catena/common/progress.h"
 #include "tools/catena/copy/transfer.h"
 #include "tools/shared/json.h"
-
-struct bar {
-    struct progress progress;
-    uint64_t done;
-    uint64_t total;
-};
-
-static void on_moved(void *context, uint64_t bytes)
-{
-    struct bar *bar = context;
-    bar->done += bytes;
-    progress_update(&bar->progress, bar->done, bar->total, 0);
-}
-
-static void on_error(void *context)
-{
-    struct bar *bar = context;
-    progress_clear(&bar->progress);
-}
 
 static void print_stored(const struct cli *cli, const struct name *name, uint64_t size,
                          const struct catena_info *info)
@@ -113,27 +93,21 @@ static enum cli_exit store(struct cli *cli, struct upload *upload, const struct 
                            const struct catena_op_options *op)
 {
     struct catena_info info = {0};
-    struct bar bar = {.total = S_ISREG(upload->status.st_mode) && strcmp(upload->path, "-") != 0
-                                   ? (uint64_t)upload->status.st_size
-                                   : PROGRESS_UNKNOWN};
+    struct pool pool;
+    const struct transfer transfer = {
+        .cli = cli, .name = name, .path = shown_path(upload->path), .pool = &pool};
     bool was_encrypted = !cli->is_quiet &&
                          !meta_is_sealed(slice_of(upload->meta, upload->meta_length)) &&
                          is_encrypted_there(cli, name);
     interrupt_catch();
-    progress_init(&bar.progress, cli, name_last_part(name->key));
-    struct transfer transfer = {
-        .cli = cli,
-        .name = name,
-        .path = shown_path(upload->path),
-        .moved = on_moved,
-        .before_error = on_error,
-        .context = &bar,
-    };
+    pool_open(&pool, &(struct pool_setup){.cli = cli, .title = name_last_part(name->key)});
+    if (S_ISREG(upload->status.st_mode) && strcmp(upload->path, "-") != 0)
+        pool.bytes_total = (uint64_t)upload->status.st_size;
     enum cli_exit exit = transfer_up_file(&transfer, upload, op, &info);
-    progress_clear(&bar.progress);
+    pool_close(&pool);
     if (exit == CLI_OK) {
         cli_done(cli, "%s/%s was stored", name->bucket, name->key);
-        print_stored(cli, name, bar.done, &info);
+        print_stored(cli, name, pool.bytes, &info);
         if (was_encrypted)
             cli_note(cli, "it was encrypted and is now plaintext: only objects stored through a "
                           "gateway are encrypted");
@@ -162,16 +136,8 @@ void single_up_within(struct copy *copy, const char *path, const struct name *na
 {
     struct upload upload;
     struct catena_info info = {0};
-    struct transfer transfer = {
-        .cli = copy->cli,
-        .name = name,
-        .path = shown_path(path),
-        .moved = copy_moved,
-        .before_error = copy_clear,
-        .context = copy,
-        .expects_condition = copy->options->keeps_existing,
-    };
-    copy_clear(copy);
+    const struct transfer transfer = copy_transfer(copy, name, shown_path(path));
+    progress_clear(&copy->pool.progress);
     copy_goes_into(copy, name);
     enum cli_exit exit = open_upload(copy->cli, path, name, keep, &upload);
     if (exit != CLI_OK)
@@ -226,7 +192,7 @@ enum cli_exit single_down(struct cli *cli, const struct name *name, const char *
 {
     struct local_place place;
     struct catena_info info = {0};
-    struct bar bar = {.total = PROGRESS_UNKNOWN};
+    struct pool pool;
     struct catena_op_options op = CATENA_OP_OPTIONS_INIT;
     op.id = id;
     char *whole = NULL;
@@ -238,33 +204,29 @@ enum cli_exit single_down(struct cli *cli, const struct name *name, const char *
         goto out;
     local_file_prepare();
     interrupt_catch();
-    progress_init(&bar.progress, cli, name_last_part(name->key));
-    struct transfer transfer = {
-        .cli = cli,
-        .name = name,
-        .path = whole,
-        .moved = on_moved,
-        .before_error = on_error,
-        .context = &bar,
-    };
-    if (bar.progress.is_shown && catena_stat(cli->client, name->bucket, name->key, name->key_length,
-                                             &op, &info) == CATENA_OK) {
+    pool_open(&pool, &(struct pool_setup){.cli = cli, .title = name_last_part(name->key)});
+    const struct transfer transfer = {.cli = cli,
+                                      .name = name,
+                                      .path = whole,
+                                      .pool = &pool,
+                                      .source = &op,
+                                      .unseal = unseal,
+                                      .keep = keep};
+    if (pool.progress.is_shown && catena_stat(cli->client, name->bucket, name->key,
+                                              name->key_length, &op, &info) == CATENA_OK) {
         uint64_t rest = info.size > offset ? info.size - offset : 0;
-        bar.total = rest < length ? rest : length;
+        pool.bytes_total = rest < length ? rest : length;
         catena_info_release(&info);
         info = (struct catena_info){0};
     }
-    transfer.source = &op;
-    transfer.keep = keep;
-    transfer.unseal = unseal;
     exit = is_standard_output ? transfer_down_fd(&transfer, STDOUT_FILENO, offset, length, &info)
                               : transfer_down_file(&transfer, &place, offset, length, &info);
-    progress_clear(&bar.progress);
+    pool_close(&pool);
     if (keep != NULL)
         keep_report(keep, cli);
     if (exit == CLI_OK && !is_standard_output) {
         cli_done(cli, "%s was written", whole);
-        print_fetched(cli, name, whole, bar.done, &info);
+        print_fetched(cli, name, whole, pool.bytes, &info);
     }
     catena_info_release(&info);
 out:
@@ -280,19 +242,11 @@ void single_down_within(struct copy *copy, const struct name *name, const char *
     struct catena_op_options op = CATENA_OP_OPTIONS_INIT;
     char *whole = NULL;
     op.id = id;
-    copy_clear(copy);
+    progress_clear(&copy->pool.progress);
     enum cli_exit exit = place_of(copy->cli, name, path, &place, &whole);
-    struct transfer transfer = {
-        .cli = copy->cli,
-        .name = name,
-        .path = whole,
-        .moved = copy_moved,
-        .before_error = copy_clear,
-        .context = copy,
-        .source = &op,
-        .unseal = unseal,
-        .keep = &copy->keep,
-    };
+    struct transfer transfer = copy_transfer(copy, name, whole);
+    transfer.source = &op;
+    transfer.unseal = unseal;
     if (exit != CLI_OK)
         copy_failed(copy, exit, NULL);
     else if (!copy->options->is_dry_run)

@@ -29,7 +29,7 @@ static enum cli_exit interrupted(const struct copy *copy)
 static bool add_object(void *context, const struct catena_list_item *item)
 {
     const struct listing *listing = context;
-    const struct copy *copy = listing->copy;
+    struct copy *copy = listing->copy;
     const char *path = item->key + copy->name->key_length;
     size_t length = item->key_length - copy->name->key_length;
     struct content content = content_of(item);
@@ -44,6 +44,10 @@ static bool add_object(void *context, const struct catena_list_item *item)
     entry->version = item->version;
     entry->content = content;
     entry->attributes = preserve_of_item(item);
+    entry->metadata =
+        metadata_digest(slice_of(item->meta, item->meta_length), item->key, listing->source);
+    if (!is_exempt && copy->options->deletes)
+        copy_check_rules(copy, path);
     return true;
 }
 
@@ -79,13 +83,15 @@ static bool goes_on(void *context)
 static local_findings add_file(void *context, const struct local_entry *file)
 {
     const struct listing *listing = context;
-    const struct copy *copy = listing->copy;
+    struct copy *copy = listing->copy;
     char *key = nested_key(copy->name->key, file->path);
     size_t length = strlen(key);
     bool is_exempt = S_ISCHR(file->status.st_mode) || S_ISBLK(file->status.st_mode) ||
                      length <= copy->name->key_length || name_key_problem(key, length) != NULL ||
                      !filter_selects(&copy->options->filter, key + copy->name->key_length);
     sync_add(listing->sync, file->path, is_exempt)->version = version_of(&file->status);
+    if (!is_exempt && !sync_is_directory(key))
+        copy_check_rules(copy, key + copy->name->key_length);
     free(key);
     return 0;
 }

@@ -6,10 +6,7 @@
 #include "tools/catena/copy/copy.h"
 #include "tools/catena/copy/sync.h"
 
-/* What the source of a sync can hold. Objects that it cannot hold are never removed. */
-enum sync_source { SYNC_FROM_FILES, SYNC_FROM_OBJECTS };
-
-/* The objects below copy->name, by key. */
+/* The objects below copy->name, by key. Those that the source cannot hold are never removed. */
 enum cli_exit sync_list_objects(struct copy *copy, struct sync *sync, enum sync_source source);
 /* The files below copy->directory, which is `top`, by path. */
 enum cli_exit sync_list_files(struct copy *copy, struct sync *sync, int top);

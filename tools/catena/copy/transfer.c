@@ -14,17 +14,20 @@
 
 /* Before a file that has changed is read again, so that its writer can finish. */
 enum { RETRY_PAUSE_NS = 100000000 };
+enum { PIECE_BYTES = 1048576 };
 
 static void moved(const struct transfer *transfer, uint64_t bytes)
 {
-    if (transfer->moved != NULL)
-        transfer->moved(transfer->context, bytes);
+    if (transfer->pool == NULL)
+        return;
+    transfer->pool->bytes += bytes;
+    pool_pump(transfer->pool);
 }
 
 static void before_error(const struct transfer *transfer)
 {
-    if (transfer->before_error != NULL)
-        transfer->before_error(transfer->context);
+    if (transfer->pool != NULL)
+        progress_clear(&transfer->pool->progress);
 }
 
 static enum cli_exit interrupted(const struct transfer *transfer, const char *what)
@@ -51,167 +54,123 @@ static enum cli_exit status_error(const struct transfer *transfer, enum catena_s
                             transfer->name->bucket, transfer->name->key);
 }
 
-static const char *verb_up(const struct transfer *transfer)
-{
-    return transfer->is_append ? "append to" : "store";
-}
-
 /* One attempt to send what a descriptor gives. */
 struct sending {
+    const struct transfer *transfer;
     int fd;
     struct upload *upload; /* NULL: the bytes are sent as they come, with the options' metadata */
-    struct catena_op_options op;
     char *buffer;
-    size_t length;  /* of the piece in the buffer */
-    uint64_t total; /* these two: of all pieces */
+    bool is_at_end; /* it stays so even if the file grows */
+    uint64_t total;
     struct checksum_stream *sum;
-    uint64_t sent;
     bool is_torn; /* nothing was stored or printed: the file changed while it was read */
 };
 
-/* Reads until the buffer is full or the end. */
-static enum cli_exit fill(const struct transfer *transfer, struct sending *sending)
+static enum catena_status read_piece(void *context, struct catena_part *part,
+                                     const void **ret_bytes, size_t *ret_length)
 {
-    size_t length = 0;
-    if (sending->fd < 0) {
-        length = strlen(sending->upload->target);
-        memcpy(sending->buffer, sending->upload->target, length);
+    struct sending *sending = context;
+    const struct transfer *transfer = sending->transfer;
+    struct slice piece = slice_of(sending->buffer, 0);
+    (void)part;
+    if (sending->fd < 0 && !sending->is_at_end) {
+        piece = slice_of_text(sending->upload->target);
+        sending->is_at_end = true;
     }
-    while (sending->fd >= 0 && length < TRANSFER_PIECE_BYTES) {
+    while (!sending->is_at_end && piece.length < PIECE_BYTES) {
         if (interrupt_seen())
-            return interrupted(transfer, "nothing was stored");
-        ssize_t got = read(sending->fd, sending->buffer + length, TRANSFER_PIECE_BYTES - length);
-        if (got < 0 && errno == EINTR)
-            continue;
-        if (got < 0)
-            return local_error(transfer, cli_format("cannot read %s: %s; nothing was stored",
-                                                    transfer->path, strerror(errno)));
-        if (got == 0)
-            break;
-        length += (size_t)got;
+            return CATENA_CANCELLED;
+        ssize_t got = read(sending->fd, sending->buffer + piece.length, PIECE_BYTES - piece.length);
+        if (got < 0 && errno != EINTR) {
+            (void)local_error(transfer, cli_format("cannot read %s: %s; nothing was stored",
+                                                   transfer->path, strerror(errno)));
+            return CATENA_IO;
+        }
+        sending->is_at_end = got == 0;
+        piece.length += got > 0 ? (size_t)got : 0;
     }
-    sending->length = length;
-    sending->total += length;
-    checksum_stream_update(sending->sum, slice_of(sending->buffer, length));
-    return CLI_OK;
+    sending->total += piece.length;
+    checksum_stream_update(sending->sum, piece);
+    moved(transfer, piece.length);
+    *ret_bytes = piece.data;
+    *ret_length = piece.length;
+    return CATENA_OK;
 }
 
-/* After the last piece was read. */
-static enum cli_exit confirm(const struct transfer *transfer, struct sending *sending)
+/* Ends the stream. CATENA_CANCELLED: the file is torn, or the user has interrupted. */
+static enum catena_status publish(struct sending *sending, struct catena_put_stream *stream,
+                                  struct catena_op_options op, struct catena_info *ret_info)
 {
+    const struct transfer *transfer = sending->transfer;
     struct upload *upload = sending->upload;
+    enum catena_status status = CATENA_OK;
     if (upload != NULL) {
         sending->is_torn =
-            !upload_confirm(upload, sending->total, checksum_stream_value(sending->sum));
-        sending->op.meta = upload->meta;
-        sending->op.meta_length = upload->meta_length;
+            !upload_confirm(upload, sending->total, checksum_stream_value(sending->sum)) &&
+            !interrupt_seen();
+        op.meta = upload->meta;
+        op.meta_length = upload->meta_length;
+        status = catena_put_stream_set_options(stream, &op);
     }
-    if (interrupt_seen()) {
-        sending->is_torn = false;
-        return interrupted(transfer, "nothing was stored");
+    if (sending->is_torn || interrupt_seen())
+        status = CATENA_CANCELLED;
+    if (status != CATENA_OK || (transfer->is_append && sending->total == 0)) {
+        catena_put_stream_abort(stream);
+        return status;
     }
-    return sending->is_torn ? CLI_FAILED : CLI_OK;
+    return transfer->transaction != NULL
+               ? catena_transaction_put_stream(transfer->transaction, stream)
+               : catena_put_stream_commit(stream, ret_info);
 }
 
-static enum cli_exit outcome(const struct transfer *transfer, enum catena_status status)
+static enum cli_exit send_once(struct sending *sending, const struct catena_op_options *condition,
+                               struct catena_info *ret_info)
 {
-    return status == CATENA_OK ? CLI_OK : status_error(transfer, status, verb_up(transfer));
-}
-
-/* The value is longer than the piece in the buffer: a stream. It ends with the first piece that is
- * not full, even if the file grows afterwards. */
-static enum cli_exit send_stream(const struct transfer *transfer, struct sending *sending,
-                                 struct catena_info *ret_info)
-{
+    const struct transfer *transfer = sending->transfer;
     const struct name *name = transfer->name;
+    const struct catena_key target = {name->bucket, name->key, name->key_length};
+    struct catena_op_options op = update_options(transfer->cli, name->bucket,
+                                                 slice_of(name->key, name->key_length), condition);
+    struct catena_stage_source source = CATENA_STAGE_SOURCE_INIT;
     struct catena_put_stream *stream = NULL;
-    enum cli_exit exit = outcome(
-        transfer, (transfer->is_append ? catena_append_stream_open : catena_put_stream_open)(
-                      transfer->cli->client, name->bucket, name->key, name->key_length,
-                      &sending->op, &stream));
-    while (exit == CLI_OK && sending->length > 0) {
-        exit = outcome(transfer, catena_put_stream_write(stream, sending->buffer, sending->length));
-        if (exit != CLI_OK)
-            break;
-        sending->sent += sending->length;
-        moved(transfer, sending->length);
-        if (sending->length < TRANSFER_PIECE_BYTES)
-            break;
-        exit = fill(transfer, sending);
-    }
-    if (exit == CLI_OK)
-        exit = confirm(transfer, sending);
-    if (exit == CLI_OK && sending->upload != NULL)
-        exit = outcome(transfer, catena_put_stream_set_options(stream, &sending->op));
-    if (exit == CLI_OK && transfer->transaction != NULL)
-        return outcome(transfer, catena_transaction_put_stream(transfer->transaction, stream));
-    if (exit == CLI_OK)
-        return outcome(transfer, catena_put_stream_commit(stream, ret_info));
-    catena_put_stream_abort(stream);
-    return exit;
-}
-
-static enum cli_exit send_whole(const struct transfer *transfer, struct sending *sending,
-                                struct catena_info *ret_info)
-{
-    const struct name *name = transfer->name;
-    struct catena_client *client = transfer->cli->client;
-    enum cli_exit exit = confirm(transfer, sending);
-    if (exit != CLI_OK || (sending->length == 0 && transfer->is_append))
-        return exit;
-    enum catena_status status;
-    if (transfer->transaction != NULL)
-        status =
-            catena_transaction_put(transfer->transaction, name->bucket, name->key, name->key_length,
-                                   sending->buffer, sending->length, &sending->op);
-    else if (transfer->is_append)
-        status = catena_append(client, name->bucket, name->key, name->key_length, sending->buffer,
-                               sending->length, &sending->op, NULL, ret_info);
-    else
-        status = catena_put(client, name->bucket, name->key, name->key_length, sending->buffer,
-                            sending->length, &sending->op, ret_info);
-    if (status == CATENA_OK)
-        moved(transfer, sending->length);
-    return outcome(transfer, status);
-}
-
-static enum cli_exit send_once(const struct transfer *transfer, struct sending *sending,
-                               const struct catena_op_options *op, struct catena_info *ret_info)
-{
-    const struct name *name = transfer->name;
-    sending->op =
-        update_options(transfer->cli, name->bucket, slice_of(name->key, name->key_length), op);
-    sending->buffer = cli_alloc(TRANSFER_PIECE_BYTES);
+    source.read = read_piece;
+    source.context = sending;
+    source.appends = transfer->is_append;
+    sending->buffer = cli_alloc(PIECE_BYTES);
     sending->sum = checksum_stream_new();
-    enum cli_exit exit = fill(transfer, sending);
-    if (exit == CLI_OK)
-        exit = sending->length == TRANSFER_PIECE_BYTES ? send_stream(transfer, sending, ret_info)
-                                                       : send_whole(transfer, sending, ret_info);
+    enum catena_status status = catena_stage(transfer->cli->client, &source, &target, &op, &stream);
+    if (status == CATENA_OK)
+        status = publish(sending, stream, op, ret_info);
     checksum_stream_free(sending->sum);
     free(sending->buffer);
-    return exit;
+    if (status == CATENA_OK)
+        return CLI_OK;
+    moved(transfer, 0 - sending->total);
+    if (sending->is_torn || (source.has_failed && status == CATENA_IO)) /* read_piece() told */
+        return CLI_FAILED;
+    return status == CATENA_CANCELLED && interrupt_seen()
+               ? interrupted(transfer, "nothing was stored")
+               : status_error(transfer, status, transfer->is_append ? "append to" : "store");
 }
 
 enum cli_exit transfer_up(const struct transfer *transfer, int fd,
                           const struct catena_op_options *op, struct catena_info *ret_info)
 {
-    struct sending sending = {.fd = fd};
-    return send_once(transfer, &sending, op, ret_info);
+    return send_once(&(struct sending){.transfer = transfer, .fd = fd}, op, ret_info);
 }
 
 enum cli_exit transfer_up_file(const struct transfer *transfer, struct upload *upload,
                                const struct catena_op_options *op, struct catena_info *ret_info)
 {
     for (unsigned attempt = 0; attempt < UPLOAD_ATTEMPTS; attempt++) {
-        struct sending sending = {.fd = upload->fd, .upload = upload};
+        struct sending sending = {.transfer = transfer, .fd = upload->fd, .upload = upload};
         if (attempt > 0) {
             (void)nanosleep(&(struct timespec){.tv_nsec = RETRY_PAUSE_NS}, NULL);
             upload_rewind(upload);
         }
-        enum cli_exit exit = send_once(transfer, &sending, op, ret_info);
+        enum cli_exit exit = send_once(&sending, op, ret_info);
         if (!sending.is_torn)
             return exit;
-        moved(transfer, 0 - sending.sent);
     }
     return local_error(
         transfer, cli_format("cannot store %s: it changed while it was read, %u times in a row; "
@@ -235,68 +194,56 @@ static void close_source(struct source *source)
     *source = (struct source){0};
 }
 
-/* False: *ret_exit says why. */
-static bool write_piece(const struct transfer *transfer, struct source *source,
-                        struct local_file *file, struct slice piece, enum cli_exit *ret_exit)
+static enum cli_exit write_piece(const struct transfer *transfer, struct source *source,
+                                 struct local_file *file, struct slice piece)
 {
     char *error = NULL;
     if (local_file_write(file, piece.data, piece.length, &error)) {
         checksum_stream_update(source->sum, piece);
         moved(transfer, piece.length);
-        return true;
+        return CLI_OK;
     }
-    if (interrupt_seen()) {
-        free(error);
-        *ret_exit = interrupted(transfer, "the copy is incomplete");
-    } else {
-        *ret_exit = local_error(transfer, error);
-    }
-    return false;
+    if (!interrupt_seen())
+        return local_error(transfer, error);
+    free(error);
+    return interrupted(transfer, "the copy is incomplete");
 }
 
-static bool write_opened(const struct transfer *transfer, struct source *source,
-                         struct local_file *file, struct slice stored, enum cli_exit *ret_exit)
+static enum cli_exit write_opened(const struct transfer *transfer, struct source *source,
+                                  struct local_file *file, struct slice stored)
 {
-    while (stored.length > 0) {
+    enum cli_exit exit = CLI_OK;
+    while (stored.length > 0 && exit == CLI_OK) {
         struct slice plain;
-        if (!seal_read(source->reader, &stored, &plain)) {
-            *ret_exit = local_error(
+        if (!seal_read(source->reader, &stored, &plain))
+            exit = local_error(
                 transfer,
                 cli_format("cannot fetch %s/%s: it is corrupt, or not encrypted as it says",
                            transfer->name->bucket, transfer->name->key));
-            return false;
-        }
-        if (plain.length > 0 && !write_piece(transfer, source, file, plain, ret_exit))
-            return false;
+        else if (plain.length > 0)
+            exit = write_piece(transfer, source, file, plain);
     }
-    return true;
+    return exit;
 }
 
 static enum cli_exit pump_down(const struct transfer *transfer, struct source *source,
                                struct local_file *file)
 {
     enum cli_exit exit = CLI_OK;
-    bool is_good = true;
-    char *buffer = cli_alloc(TRANSFER_PIECE_BYTES);
-    while (is_good) {
+    while (exit == CLI_OK) {
+        const void *bytes = NULL;
         size_t length = 0;
-        if (interrupt_seen()) {
-            exit = interrupted(transfer, "the copy is incomplete");
-            break;
-        }
+        if (interrupt_seen())
+            return interrupted(transfer, "the copy is incomplete");
         enum catena_status status =
-            catena_get_stream_read(source->stream, buffer, TRANSFER_PIECE_BYTES, &length);
-        if (status != CATENA_OK) {
-            exit = status_error(transfer, status, "fetch");
-            break;
-        }
+            catena_get_stream_next(source->stream, PIECE_BYTES, &bytes, &length);
+        if (status != CATENA_OK)
+            return status_error(transfer, status, "fetch");
         if (length == 0)
             break;
-        struct slice piece = slice_of(buffer, length);
-        is_good = source->reader != NULL ? write_opened(transfer, source, file, piece, &exit)
-                                         : write_piece(transfer, source, file, piece, &exit);
+        exit = (source->reader != NULL ? write_opened : write_piece)(transfer, source, file,
+                                                                     slice_of(bytes, length));
     }
-    free(buffer);
     return exit;
 }
 

@@ -1,23 +1,18 @@
-/* One object up or down. */
+/* One object up or down. Main thread. */
 #ifndef CATENA_TOOLS_CATENA_TRANSFER_H
 #define CATENA_TOOLS_CATENA_TRANSFER_H
 
 #include "tools/catena/common/name.h"
+#include "tools/catena/common/pool.h"
 #include "tools/catena/common/unseal.h"
 #include "tools/catena/copy/keep.h"
 #include "tools/catena/copy/upload.h"
 
-enum { TRANSFER_PIECE_BYTES = 1048576 };
-
 struct transfer {
     struct cli *cli;
     const struct name *name;
-    const char *path; /* the local side, for messages */
-    /* Told of each piece; may be NULL. Bytes that are sent again are taken back first, as a number
-     * that wraps around. */
-    void (*moved)(void *context, uint64_t bytes);
-    void (*before_error)(void *context); /* told before a line is printed; may be NULL */
-    void *context;
+    const char *path;                       /* the local side, for messages */
+    struct pool *pool;                      /* counts the bytes and shows them; may be NULL */
     struct catena_transaction *transaction; /* up: the put is only added to this; may be NULL */
     bool expects_condition;                 /* up: CLI_CONDITION is returned without a message */
     bool is_append;                         /* up: as one record; of no bytes nothing is made */

@@ -7,6 +7,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "base/part_digests.h"
 #include "tools/catena/common/preserve.h"
 #include "tools/catena/copy/content.h"
 #include "tools/shared/content_type.h"
@@ -81,8 +82,13 @@ static void guess_type(struct upload *upload)
 /* Returns what is wrong with the attributes (free it), or NULL. */
 static char *compose(struct upload *upload)
 {
+    uint8_t room[GW_META_BYTES_MAX];
     char *problem =
         attributes_to_meta(&upload->kept.attributes, upload->meta, &upload->meta_length);
+    /* Ciphertext comes with all metadata of its object, but without the parts. */
+    struct slice meta = part_digests_drop(slice_of(upload->meta, upload->meta_length), room);
+    memmove(upload->meta, meta.data, meta.length);
+    upload->meta_length = meta.length;
     if (problem == NULL && upload->preserves)
         upload->is_unpreserved = !preserve_write(upload->key, &upload->status,
                                                  slice_of(upload->meta, upload->meta_length), NULL,

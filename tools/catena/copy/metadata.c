@@ -1,0 +1,58 @@
+#include "tools/catena/copy/metadata.h"
+
+#include "base/hash.h"
+#include "base/sealed.h"
+#include "tools/shared/content_meta.h"
+#include "tools/shared/content_type.h"
+#include "tools/shared/file_meta.h"
+
+static bool is_foreign(struct slice meta)
+{
+    return file_meta_is_foreign(meta) && !meta_is_sealed(meta);
+}
+
+static bool counts(unsigned kind, struct slice bytes, enum sync_source source)
+{
+    struct slice name;
+    struct slice value;
+    if (kind == GW_RECORD_USER)
+        return gw_records_split(bytes, &name, &value) && !file_meta_owns(name) &&
+               (source == SYNC_FROM_OBJECTS || !content_meta_describes_bytes(name));
+    return file_meta_outlives_bytes(kind) &&
+           (source == SYNC_FROM_OBJECTS || kind != GW_RECORD_PUBLIC);
+}
+
+uint64_t metadata_digest(struct slice meta, const char *key, enum sync_source source)
+{
+    const char *guessed = source == SYNC_FROM_FILES ? content_type_of(key) : NULL;
+    uint64_t digest = is_foreign(meta) ? hash_bytes(meta, 0) : 0;
+    struct slice bytes;
+    unsigned kind = 0;
+    for (size_t offset = 0; gw_records_next(meta, &offset, &kind, &bytes);) {
+        bool is_guessed = kind == GW_RECORD_CONTENT + GW_CONTENT_TYPE && guessed != NULL &&
+                          slice_equal(bytes, slice_of_text(guessed));
+        if (!is_guessed && counts(kind, bytes, source))
+            digest += hash_bytes(bytes, kind);
+    }
+    return digest;
+}
+
+bool metadata_replace(struct slice old, struct slice wanted, enum sync_source source, uint8_t *out,
+                      size_t *ret_length)
+{
+    struct gw_record_writer writer;
+    struct slice bytes;
+    unsigned kind = 0;
+    bool is_private = meta_records_find(wanted, GW_RECORD_PRIVATE, &bytes);
+    gw_records_begin(&writer, out);
+    if (meta_is_sealed(old))
+        gw_records_seal(&writer);
+    for (size_t offset = 0; gw_records_next(old, &offset, &kind, &bytes);)
+        if (!counts(kind, bytes, source) && !(is_private && kind == GW_RECORD_PUBLIC))
+            gw_records_put(&writer, kind, bytes, (struct slice){0});
+    for (size_t offset = 0; gw_records_next(wanted, &offset, &kind, &bytes);)
+        if (counts(kind, bytes, source))
+            gw_records_put(&writer, kind, bytes, (struct slice){0});
+    *ret_length = writer.length;
+    return !writer.is_full && !is_foreign(old) && !is_foreign(wanted);
+}
