@@ -38,8 +38,9 @@ struct catena_stage_source {
     /* The commit appends the bytes as one record (catena_append.h). `stream` may have been read in
      * part, or begin at an offset. */
     bool appends;
-    /* For a caller that alone writes the key. Its multipart upload gets this text as metadata, and
-     * earlier uploads of the key that have it are aborted. May be NULL. */
+    /* Names the copy, so that a repeat cleans up after a kill: the key's multipart uploads with
+     * this label are aborted. One that is still at work gets CATENA_NO_UPLOAD, and can begin again.
+     * NULL: one that names the value of `stream`; with `read`, none. */
     const char *label;
 
     bool has_failed; /* set by catena_stage(): the failure was the source's, not the target's */

@@ -120,6 +120,8 @@ static enum catena_status extend_anchor(struct assembly *assembly)
     buf_unref(byte);
     if (status == CATENA_OK)
         assembly->anchor_chunks++;
+    if (wait.err == ERR_UPLOAD_GONE) /* it was taken for a leftover, or for abandoned */
+        return CATENA_NO_UPLOAD;
     return status == CATENA_QUOTA ? succeed() : status;
 }
 

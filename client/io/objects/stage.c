@@ -63,7 +63,13 @@ static enum catena_status copy_parts(struct staging *staging)
 {
     enum catena_status status = CATENA_OK;
     uint32_t last = 0;
-    put_stream_begin_parts(staging->to, staging->source->label);
+    const struct catena_info *info = staging->source->info;
+    const char *label = staging->source->label;
+    char of_value[sizeof "catena copy 0123456789abcdef"];
+    if (label == NULL && info != NULL) /* no other value has the checksum of this manifest */
+        label = text_format(of_value, sizeof of_value, "catena copy %016llx",
+                            (unsigned long long)info->checksum);
+    put_stream_begin_parts(staging->to, label);
     for (uint32_t i = 0; i < staging->part_count && status == CATENA_OK; i++) {
         struct catena_part part = {.number = last + 1};
         struct wire_part stored;

@@ -106,19 +106,15 @@ static bool tell_progress(void *context, const void *bytes, size_t length)
            options->progress(options->context, attempt->copied_bytes, attempt->found.info.size);
 }
 
-/* Only one rename of a value can succeed, so they share a label: the checksum of its manifest. */
 static enum catena_status copy_value(struct attempt *attempt, struct cl_submit *put)
 {
     struct rename *rename = attempt->rename;
     struct catena_stage_source source = CATENA_STAGE_SOURCE_INIT;
     struct catena_put_stream *to = NULL;
-    char label[sizeof "catena rename 0123456789abcdef"];
     source.stream = attempt->from;
     source.info = &attempt->found.info;
     source.progress = tell_progress;
     source.context = attempt;
-    source.label = text_format(label, sizeof label, "catena rename %016llx",
-                               (unsigned long long)source.info->checksum);
     enum catena_status status =
         catena_stage(rename->client, &source, rename->target, &rename->timeout_only, &to);
     if (status == CATENA_OK)
@@ -240,7 +236,7 @@ static enum catena_status try_once(struct rename *rename)
         return status;
     wait_init(&attempt.found, rename->client);
     status = move(&attempt);
-    /* Another rename of this value has taken the upload for a leftover. */
+    /* Another copy of this value has taken the upload for a leftover. */
     if (status == CATENA_NO_UPLOAD && attempt.found.info.part_count > 0)
         rename->has_lost = true;
     if (status == CATENA_OK) {

@@ -114,6 +114,30 @@ static void rename_has_no_open_upload_while_it_copies(struct scene *scene)
     OK(move(scene, "from", "to", RENAME(.progress = finds_no_upload, .context = scene)));
 }
 
+static void rename_aborts_the_upload_of_a_killed_copy_of_its_value(struct scene *scene)
+{
+    const struct catena_options options = {
+        .struct_size = sizeof options, .masters = scene->cluster->masters, .knows_encrypted = true};
+    struct catena_stage_source source = CATENA_STAGE_SOURCE_INIT;
+    struct catena_client *stalled;
+    struct catena_put_stream *stream;
+    struct catena_info info;
+    put_encrypted_parts(scene, "from");
+    OK(catena_open(&options, &stalled));
+    stalled->assembly_patience_us = 0;
+    OK(catena_get_stream_open(stalled, IN(scene, "from"), 0, UINT64_MAX, NULL, &source.stream,
+                              &info));
+    source.info = &info;
+    OK(catena_stage(stalled, &source, &(struct catena_key){IN(scene, "to")}, NULL, &stream));
+    CHECK(count_uploads(scene) == 1);
+    OK(move(scene, "from", "to", NULL));
+    CHECK(count_uploads(scene) == 0);
+    FAILS(CATENA_NO_UPLOAD, "", catena_put_stream_commit(stream, NULL));
+    catena_get_stream_close(source.stream);
+    catena_info_release(&info);
+    catena_close(stalled);
+}
+
 /* Part n has the first n * 40,000 bytes of large_value(), and one byte of metadata. */
 static enum catena_status read_parts(void *context, struct catena_part *part,
                                      const void **ret_bytes, size_t *ret_length)
@@ -288,6 +312,7 @@ static void renames_that_race_leave_exactly_one_name(struct scene *scene)
 const struct test_case rename_cases[] = {
     CASE(rename_keeps_time_and_etag_and_says_which_side_failed),
     CASE(rename_has_no_open_upload_while_it_copies),
+    CASE(rename_aborts_the_upload_of_a_killed_copy_of_its_value),
     CASE(staged_parts_leave_no_upload_however_they_end),
     CASE(rename_keeps_parts_and_encryption_and_leaves_no_upload),
     CASE(rename_loses_no_write_that_comes_during_the_copy),
