@@ -145,6 +145,31 @@ class Atomic(Case):
         os.rename(mount / "a/f", mount / "a/g")
         self.assertEqual(self.versions(), ["a/", "a/f", "a/f", "a/g"])
 
+    def test_renamed_objects_keep_their_parts_etag_and_checksum(self):
+        def ask(method, key, body=b"", headers=None, **parameters):
+            answer = s3.request(method, self.bucket, key, parameters=parameters, body=body, headers=headers or {})
+            self.assertIn(answer.status, (200, 206), answer.body)
+            return answer
+
+        def digests(key):
+            headers = ask("HEAD", key, headers={"x-amz-checksum-mode": "ENABLED"}).headers
+            return {name: value for name, value in headers.items() if name == "etag" or "checksum" in name}
+
+        self.fill({"whole": b"whole"})
+        upload = re.search("<UploadId>(.*?)<", ask("POST", "a/parts", uploads="").body.decode())[1]
+        parts = ""
+        for number, body in enumerate((bytes(5 << 20), b"end"), 1):
+            etag = ask("PUT", "a/parts", body, uploadId=upload, partNumber=str(number)).etag()
+            parts += f"<Part><PartNumber>{number}</PartNumber><ETag>{etag}</ETag></Part>"
+        ask("POST", "a/parts", f"<CompleteMultipartUpload>{parts}</CompleteMultipartUpload>".encode(), uploadId=upload)
+        before = [digests("a/whole"), digests("a/parts")]
+        self.assertGreater(len(before[0]), 1)
+        mount = self.mount()
+        os.rename(mount / "a/parts", mount / "a/moved")
+        os.rename(mount / "a", mount / "b")
+        self.assertEqual([digests("b/whole"), digests("b/moved")], before)
+        self.assertEqual(ask("GET", "b/moved", partNumber="2").body, b"end")
+
     def test_rename_that_an_older_mount_has_begun_wins(self):
         self.fill({"f": b"f"})
         mount = self.mount()

@@ -39,7 +39,7 @@ static int lock_journal(struct store *store, const struct path *key, uint32_t wa
 
 static int errno_for_program(int error)
 {
-    return error == MOVE_UNREADABLE ? EIO : error == STORE_CONFLICT ? EBUSY : error;
+    return error == STORE_UNREADABLE ? EIO : error == STORE_CONFLICT ? EBUSY : error;
 }
 
 /* ---- committed renames ---- */

@@ -9,9 +9,6 @@
 #include "tools/mount/rules/journal.h"
 #include "tools/mount/store/store.h"
 
-/* The source of a copy cannot be read. Unlike after EIO, nothing was put. Programs get EIO. */
-enum { MOVE_UNREADABLE = EBADMSG };
-
 struct move {
     struct store *store;
     struct journal journal;

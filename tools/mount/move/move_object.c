@@ -2,7 +2,6 @@
 #include <sys/param.h>
 
 #include "base/hash.h"
-#include "base/sealed.h"
 #include "tools/mount/move/move_internal.h"
 
 enum { MOVERS = 16 };
@@ -45,23 +44,6 @@ int move_check_origin(struct store *store, struct slice key, uint64_t origin,
 
 /* ---- copying ---- */
 
-struct source {
-    struct store *store;
-    struct catena_get_stream *stream;
-};
-
-static int as_read_error(int error)
-{
-    return error == EIO ? MOVE_UNREADABLE : error;
-}
-
-static int read_source(void *context, uint64_t offset, void *bytes, size_t length)
-{
-    struct source *source = context;
-    (void)offset;
-    return as_read_error(store_read(source->store, source->stream, bytes, length));
-}
-
 /* A token says that a copy was made once. Somebody who found both names after a crash may have
  * removed it since, and then the old one is all there is. */
 static int check_still_there(struct store *store, struct slice key, const struct object *made)
@@ -74,30 +56,24 @@ static int check_still_there(struct store *store, struct slice key, const struct
     return error;
 }
 
-static int put_copy(const struct move *move, const struct move_job *job, uint64_t origin,
+static int try_copy(const struct move *move, const struct move_job *job, uint64_t origin,
                     struct catena_version *ret_made)
 {
-    struct source source = {.store = move->store};
-    struct object object = {0};
-    int error =
-        as_read_error(store_open(move->store, job->from, 0, UINT64_MAX, &source.stream, &object));
-    if (error == 0 &&
-        (!version_equal(object.version, job->version) || meta_is_sealed(buf_slice(object.meta))))
-        error = STORE_CONFLICT;
+    struct store_source source;
+    int error = store_source_open(move->store, job->from, job->version, &source);
     if (error == 0) {
         struct object made = {0};
-        struct file_meta file = move_meta_of(job->from, &object);
+        struct file_meta file = move_meta_of(job->from, &source.object);
         file.origin = origin;
         struct store_put put = {
             .key = job->to,
             .replaces = job->replaced,
             /* Or a slow second host would bring back a file that was renamed, then removed. */
             .token = job->rename != NULL ? 0 : origin ^ move->journal.nonce,
-            .size = object.size,
-            .read = read_source,
-            .context = &source,
+            .size = source.object.size,
+            .source = &source,
             .file = &file,
-            .old_meta = buf_slice(object.meta),
+            .old_meta = buf_slice(source.object.meta),
             .is_move = true,
             .moved_from = job->from,
             .rename = job->rename,
@@ -108,9 +84,17 @@ static int put_copy(const struct move *move, const struct move_job *job, uint64_
         *ret_made = made.version;
         object_release(&made);
     }
-    catena_get_stream_close(source.stream);
-    object_release(&object);
-    return error == ESTALE ? STORE_CONFLICT : error;
+    store_source_close(&source);
+    return error;
+}
+
+static int put_copy(const struct move *move, const struct move_job *job, uint64_t origin,
+                    struct catena_version *ret_made)
+{
+    int error = STORE_DISPLACED;
+    for (unsigned i = 0; i < STORE_TRIES && error == STORE_DISPLACED; i++)
+        error = try_copy(move, job, origin, ret_made);
+    return error == STORE_DISPLACED ? EBUSY : error;
 }
 
 int move_copy_object(const struct move *move, const struct move_job *job,
@@ -118,6 +102,9 @@ int move_copy_object(const struct move *move, const struct move_job *job,
 {
     uint64_t origin = file_meta_stamp(job->from, job->version);
     int error = put_copy(move, job, origin, ret_made);
+    /* The copy of an earlier try may be what fills the quota. */
+    if (error == EDQUOT && move_check_origin(move->store, job->to, origin, ret_made) == 0)
+        return 0;
     return error == STORE_CONFLICT ? move_check_origin(move->store, job->to, origin, ret_made)
                                    : error;
 }
@@ -159,7 +146,7 @@ int move_read_object(struct store *store, struct slice key)
     mem_free(piece);
     catena_get_stream_close(stream);
     object_release(&object);
-    return error == ESTALE ? 0 : as_read_error(error);
+    return error == ESTALE ? 0 : error == EIO ? STORE_UNREADABLE : error;
 }
 
 int move_delete_version(struct store *store, struct slice key, struct catena_version version)

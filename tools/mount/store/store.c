@@ -9,6 +9,8 @@
 #include "base/contract.h"
 #include "base/daemon/log.h"
 #include "base/hash.h"
+#include "base/object_meta.h"
+#include "base/sealed.h"
 #include "base/system/clock.h"
 #include "base/text.h"
 #include "tools/mount/rules/content_guess.h"
@@ -33,6 +35,7 @@ static int errno_of(enum catena_status status)
         {CATENA_PROTECTED, EPERM},
         {CATENA_HELD, EAGAIN},
         {CATENA_CANCELLED, EINTR},
+        {CATENA_NO_UPLOAD, STORE_DISPLACED},
         {CATENA_NO_BUCKET, ENODEV},
         {CATENA_NO_SPACE, ENOSPC},
         {CATENA_QUOTA, EDQUOT},
@@ -225,6 +228,32 @@ int store_read(struct store *store, struct catena_get_stream *stream, void *byte
     return 0;
 }
 
+int store_source_open(struct store *store, struct slice key, struct catena_version version,
+                      struct store_source *ret_source)
+{
+    struct catena_op_options options = options_of(store, NULL);
+    struct catena_info info = {0};
+    *ret_source = (struct store_source){0};
+    int error = store_errno(store, catena_get_stream_open(store->client, store->bucket, key.data,
+                                                          key.length, 0, UINT64_MAX, &options,
+                                                          &ret_source->stream, &ret_source->info));
+    if (error != 0)
+        return error == ENOENT ? STORE_CONFLICT : error == EIO ? STORE_UNREADABLE : error;
+    catena_info_copy(&ret_source->info, &info);
+    (void)take_object(0, &info, &ret_source->object);
+    return version_equal(ret_source->object.version, version) &&
+                   !meta_is_sealed(buf_slice(ret_source->object.meta))
+               ? 0
+               : STORE_CONFLICT;
+}
+
+void store_source_close(struct store_source *source)
+{
+    catena_get_stream_close(source->stream);
+    catena_info_release(&source->info);
+    object_release(&source->object);
+}
+
 int store_begins_with(struct store *store, struct slice key, const struct object *old,
                       bool *ret_begins)
 {
@@ -287,25 +316,38 @@ bool store_prefers_append(const struct store *store, const struct object *object
 struct upload {
     const struct store_put *put;
     struct catena_op_options options;
-    EVP_MD_CTX *md5; /* NULL for an append, or if forbidden: gateways make up an ETag then */
+    EVP_MD_CTX *md5;    /* NULL for an append, or if forbidden: gateways make up an ETag then */
+    bool keeps_digests; /* of its source; it has no md5 then */
     uint8_t *piece;
+    uint64_t offset; /* of the next piece */
+    int read_error;
     struct buf *meta;
     struct catena_info info;
 };
 
-static int next_piece(struct upload *upload, uint64_t offset, size_t length)
+static enum catena_status next_piece(void *context, struct catena_part *part,
+                                     const void **ret_bytes, size_t *ret_length)
 {
+    struct upload *upload = context;
     const struct store_put *put = upload->put;
-    int error = 0;
-    if (length == 0)
-        return 0;
-    if (put->read != NULL)
-        error = put->read(put->context, offset, upload->piece, length);
-    else
-        memcpy(upload->piece, (const uint8_t *)put->bytes + offset, length);
-    if (error == 0 && upload->md5 != NULL)
-        (void)EVP_DigestUpdate(upload->md5, upload->piece, length);
-    return error;
+    size_t length = MIN(put->size - upload->offset, STORE_PIECE_BYTES);
+    (void)part;
+    if (length > 0 && put->read != NULL)
+        upload->read_error = put->read(put->context, upload->offset, upload->piece, length);
+    else if (length > 0)
+        memcpy(upload->piece, (const uint8_t *)put->bytes + upload->offset, length);
+    upload->offset += length;
+    *ret_bytes = upload->piece;
+    *ret_length = length;
+    return upload->read_error == 0 ? CATENA_OK : CATENA_IO;
+}
+
+static bool add_to_md5(void *context, const void *bytes, size_t length)
+{
+    const struct upload *upload = context;
+    if (upload->md5 != NULL)
+        (void)EVP_DigestUpdate(upload->md5, bytes, length);
+    return true;
 }
 
 static void guess_content_type(struct upload *upload)
@@ -330,8 +372,8 @@ static int make_meta(const struct store *store, struct upload *upload)
     if (upload->md5 != NULL && EVP_DigestFinal_ex(upload->md5, digest, NULL) == 1)
         for (size_t i = 0; i < MD5_BYTES; i++)
             (void)text_format(etag + 2 * i, 3, "%02x", digest[i]);
-    upload->meta =
-        (put->is_move ? file_meta_move : file_meta_write)(put->key, put->file, put->old_meta, etag);
+    upload->meta = (put->is_move ? file_meta_move : file_meta_write)(
+        put->key, put->file, put->old_meta, upload->keeps_digests ? NULL : etag);
     if (upload->meta == NULL)
         return ENOSPC;
     if (store->guesses_content_type)
@@ -382,9 +424,12 @@ static enum catena_status send_placeholder(struct store *store, struct upload *u
 static int put_whole(struct store *store, struct upload *upload)
 {
     const struct store_put *put = upload->put;
-    int error = next_piece(upload, 0, put->size);
-    if (error == 0)
-        error = make_meta(store, upload);
+    const void *bytes;
+    size_t length;
+    if (next_piece(upload, NULL, &bytes, &length) != CATENA_OK)
+        return upload->read_error;
+    (void)add_to_md5(upload, bytes, length);
+    int error = make_meta(store, upload);
     if (error != 0)
         return error;
     return upload_errno(store, upload,
@@ -419,17 +464,21 @@ static int put_pieces(struct store *store, struct upload *upload)
 {
     const struct store_put *put = upload->put;
     struct catena_put_stream *stream = NULL;
-    int error = upload_errno(
-        store, upload,
-        (put->how == STORE_REPLACE ? catena_put_stream_open : catena_append_stream_open)(
-            store->client, store->bucket, put->key.data, put->key.length, &upload->options,
-            &stream));
-    for (uint64_t offset = 0; error == 0 && offset < put->size; offset += STORE_PIECE_BYTES) {
-        size_t length = MIN(put->size - offset, STORE_PIECE_BYTES);
-        error = next_piece(upload, offset, length);
-        if (error == 0)
-            error = store_errno(store, catena_put_stream_write(stream, upload->piece, length));
-    }
+    const struct catena_key target = {store->bucket, put->key.data, put->key.length};
+    struct catena_stage_source source = {
+        .struct_size = sizeof source,
+        .stream = put->source != NULL ? put->source->stream : NULL,
+        .info = put->source != NULL ? &put->source->info : NULL,
+        .read = put->source != NULL ? NULL : next_piece,
+        .progress = add_to_md5,
+        .context = upload,
+        .appends = put->how != STORE_REPLACE,
+    };
+    enum catena_status status =
+        catena_stage(store->client, &source, &target, &upload->options, &stream);
+    int error = upload->read_error != 0 ? upload->read_error : upload_errno(store, upload, status);
+    if (error == EIO && source.has_failed && put->source != NULL)
+        return STORE_UNREADABLE;
     if (error == 0)
         error = make_meta(store, upload);
     if (error == 0)
@@ -458,6 +507,15 @@ static struct catena_op_options options_of_put(const struct store *store,
     return options;
 }
 
+/* An ETag that names parts is kept only with them. */
+static bool has_sound_etag(const struct store_source *source)
+{
+    struct slice etag;
+    return source != NULL &&
+           meta_records_find(buf_slice(source->object.meta), GW_RECORD_ETAG, &etag) &&
+           (source->object.has_parts || memchr(etag.data, '-', etag.length) == NULL);
+}
+
 int store_put(struct store *store, const struct store_put *put, struct object *ret_object)
 {
     /* A cluster that is back gets the whole time-out for what may be the only try. */
@@ -465,17 +523,19 @@ int store_put(struct store *store, const struct store_put *put, struct object *r
     if (error != 0)
         return error;
     bool is_append = put->how != STORE_REPLACE;
+    bool keeps_digests = has_sound_etag(put->source);
     struct upload upload = {
         .put = put,
         .options = options_of_put(store, put),
-        .md5 = is_append ? NULL : EVP_MD_CTX_new(),
-        .piece = mem_alloc(MIN(put->size, STORE_PIECE_BYTES)),
+        .md5 = is_append || keeps_digests ? NULL : EVP_MD_CTX_new(),
+        .keeps_digests = keeps_digests,
+        .piece = put->source != NULL ? NULL : mem_alloc(MIN(put->size, STORE_PIECE_BYTES)),
     };
     if (upload.md5 != NULL && EVP_DigestInit_ex(upload.md5, EVP_md5(), NULL) != 1) {
         EVP_MD_CTX_free(upload.md5);
         upload.md5 = NULL;
     }
-    bool is_whole = put->size <= STORE_PIECE_BYTES && put->rename == NULL;
+    bool is_whole = put->size <= STORE_PIECE_BYTES && put->source == NULL;
     error = is_whole ? put_whole(store, &upload) : put_pieces(store, &upload);
     if (error == 0) {
         store->writable_until_us = clock_monotonic_us() + WRITABLE_TRUST_US;
@@ -486,7 +546,7 @@ int store_put(struct store *store, const struct store_put *put, struct object *r
             .checksum = is_append ? 0 : upload.info.checksum,
             .mtime_ms = clock_wall_ms(),
             .meta = buf_ref(upload.meta),
-            .has_parts = is_append,
+            .has_parts = is_append || upload.info.part_count > 0,
         };
     }
     catena_info_release(&upload.info);
@@ -515,41 +575,24 @@ int store_restamp(struct store *store, struct slice key, const struct object *ob
     return error == ENOENT ? STORE_CONFLICT : error;
 }
 
-struct source {
-    struct store *store;
-    struct catena_get_stream *stream;
-};
-
-static int read_source(void *context, uint64_t offset, void *bytes, size_t length)
-{
-    struct source *source = context;
-    (void)offset;
-    return store_read(source->store, source->stream, bytes, length);
-}
-
 int store_copy_with_meta(struct store *store, struct slice key, const struct object *object,
                          const struct file_meta *file, struct slice meta, struct object *ret_object)
 {
-    struct source source = {.store = store};
-    struct object found = {0};
-    struct store_put put = {
+    struct store_source source;
+    const struct store_put put = {
         .key = key,
         .replaces = object->version,
         .size = object->size,
-        .read = read_source,
-        .context = &source,
+        .source = &source,
         .file = file,
         .old_meta = meta,
         .is_move = true,
     };
-    int error = store_open(store, key, 0, UINT64_MAX, &source.stream, &found);
-    if (error == 0 && !version_equal(found.version, object->version))
-        error = STORE_CONFLICT;
+    int error = store_source_open(store, key, object->version, &source);
     if (error == 0)
         error = store_put(store, &put, ret_object);
-    catena_get_stream_close(source.stream);
-    object_release(&found);
-    return error == ESTALE ? STORE_CONFLICT : error;
+    store_source_close(&source);
+    return error == STORE_UNREADABLE ? EIO : error == STORE_DISPLACED ? STORE_CONFLICT : error;
 }
 
 void store_remove_placeholder(struct store *store, struct slice key, struct catena_version id)

@@ -93,6 +93,22 @@ struct store_rename {
     struct slice absent_key;      /* a key that must not exist */
 };
 
+/* The source of a copy cannot be read. Unlike after EIO, nothing was put. Programs get EIO. */
+enum { STORE_UNREADABLE = EBADMSG };
+/* Another host has made the same copy meanwhile, or is making it. Nothing was put. */
+enum { STORE_DISPLACED = ECANCELED };
+
+/* An object whose bytes, parts, ETag and checksum a put copies. */
+struct store_source {
+    struct catena_get_stream *stream;
+    struct catena_info info;
+    struct object object;
+};
+/* STORE_CONFLICT: the key has another version, or an encrypted one. Close it in any case. */
+int store_source_open(struct store *store, struct slice key, struct catena_version version,
+                      struct store_source *ret_source);
+void store_source_close(struct store_source *source);
+
 struct store_put {
     enum store_how how;
     struct slice key;
@@ -103,7 +119,8 @@ struct store_put {
     const void *bytes; /* all of them, unless there is a function, which is asked in order */
     int (*read)(void *context, uint64_t offset, void *bytes, size_t length);
     void *context;
-    const struct file_meta *file; /* NULL: no metadata */
+    const struct store_source *source; /* in place of those three; may be NULL */
+    const struct file_meta *file;      /* NULL: no metadata */
     struct slice old_meta;
     bool is_move;            /* file_meta_move(), not file_meta_write() */
     struct slice moved_from; /* the old key of a renamed file, whose content type may change */
