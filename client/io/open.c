@@ -8,7 +8,6 @@
 #include "client/io/call.h"
 #include "client/io/client.h"
 #include "client/io/engine.h"
-#include "client/io/objects/assembly.h"
 #include "client/io/status.h"
 #include "client/io/target.h"
 #include "wire/transport/forks.h"

@@ -7,9 +7,6 @@
 
 #include "client/io/target.h"
 
-/* How long parts may stay plain chunks. It has to be well below the nodes' --upload-idle. */
-enum { ASSEMBLY_PATIENCE_US = 300000000 };
-
 struct assembly;
 /* The target outlives it. `label` as in struct catena_stage_source. */
 struct assembly *assembly_new(struct catena_client *client, const struct target *target,
