@@ -161,8 +161,6 @@ def fail_back():
     """Returns the lines to review, and the new mirror."""
     run(manual("Fail back", 0))
     b.put("data/late", b"between the two passes")
-    second = int(time.time())
-    until("the next second", lambda: time.time() > second + 1.02)
     run(manual("Fail back", 1))
     review = sorted(" ".join(line.split()[:2]) for line in run(manual("Fail back", 2)).splitlines()[:-1])
     return review, start(manual("Fail back", 3), "mirror.log")
@@ -324,6 +322,142 @@ def case_recreated():
     a.put("anew/key", b"new")
     assert "left alone" in run(f"{mirror} --delete", 1)
     equal(b.bodies("anew/key"), [b"old"])
+
+
+def keys(site, bucket):
+    return site.catena(f"ls -r {bucket}").split()
+
+
+def is_full(bucket):
+    answer = b.client.request("PUT", bucket, "probe", body=bytes(2000))
+    if answer.status == 200:
+        b.catena(f"rm --versions {bucket}/probe")
+    return answer.status != 200
+
+
+def case_renames():
+    """The new name cannot be copied, so the old one has to stay."""
+    for bucket, options in ("moves", ""), ("moves-versions", "--versions"):
+        mirror = f"catena $A mirror $TO_B --delete {options} {bucket} {bucket}"
+        if options:
+            versioned(bucket)
+        else:
+            run(f"catena $A mb {bucket}; catena $B mb {bucket}")
+        a.put(f"{bucket}/old", bytes(60000))
+        a.put(f"{bucket}/stays", b"")
+        process = start(f"{mirror} --metrics-listen 127.0.0.1:8336", "mirror.log")
+        caught_up()
+        b.catena(f"admin bucket-quota {bucket} 1K")
+        until("the quota applies", lambda name=bucket: is_full(name))
+        a.catena(f"mv s3://{bucket}/old s3://{bucket}/new")
+        until("the mirror waits", lambda: "quota" in Path("mirror.log").read_text(encoding="utf-8") and metric("pending_keys") == 1)
+        assert "old" in keys(b, bucket)
+        kill(process)
+        run(f"{mirror} --once --timeout 1", 7)
+        assert "old" in keys(b, bucket)
+        b.catena(f"admin bucket-quota {bucket} none")
+        run(f"{mirror} --once")
+        equal(keys(b, bucket), ["new", "stays"])
+
+
+def case_held_deletions():
+    """A key that is given up holds the deletions and the lag, until it is dealt with."""
+    run("catena $A mb held; catena $B mb held")
+    for key in "old", "stays", "too":
+        a.put(f"held/{key}", b"1")
+    mirror = start("catena $A mirror $TO_B --delete --metrics-listen 127.0.0.1:8336 held held/dir", "mirror.log")
+    caught_up()
+    too_long = "k" * 1024
+    a.catena(f"mv s3://held/old s3://held/{too_long}")
+    until("the alarm", lambda: metric("held_deletions") == 1 and metric("lag_seconds") > 4)
+    assert "dir/old" in keys(b, "held")
+    a.catena(f"mv s3://held/{too_long} s3://held/new")
+    until("the alarm ends", lambda: metric("held_deletions") == 0 and metric("lag_seconds") < 3)
+    equal(keys(b, "held"), ["dir/new", "dir/stays", "dir/too"])
+    kill(mirror)
+
+
+def case_busy_source():
+    """Writers that never pause do not keep a deletion waiting."""
+    def write(key):
+        client = Client(a.client.url.geturl(), "admin", SECRET)
+        while not done.is_set():
+            version = client.request("PUT", "restless", key, body=b"x").headers["x-amz-version-id"]
+            client.request("DELETE", "restless", key, {"versionId": version})
+
+    versioned("restless")
+    first = a.put("restless/0", b"first")
+    mirror = start("catena $A mirror $TO_B --versions --delete --metrics-listen 127.0.0.1:8336 restless restless", "mirror.log")
+    caught_up()
+    done = threading.Event()
+    writers = [threading.Thread(target=write, args=(str(i),), daemon=True) for i in range(3)]
+    for writer in writers:
+        writer.start()
+    a.s3("DELETE", "restless/0", {"versionId": first})
+    caught_up()
+    assert b"<Size>5<" not in b.s3("GET", "restless", {"versions": ""}).body
+    done.set()
+    for writer in writers:
+        writer.join()
+    kill(mirror)
+
+
+def case_recreated_target():
+    """Without versions, a new target bucket is filled again, also if it is not empty."""
+    def recreate():
+        b.catena("rb --force refill")
+        until("the name is free", lambda: b.client.request("PUT", "refill").status == 200)
+
+    os.environ |= {"AWS_ACCESS_KEY_ID": "admin", "AWS_SECRET_ACCESS_KEY": SECRET}
+    run("catena $A mb refill; catena $B mb refill")
+    a.put("refill/key", b"1")
+    for state, target in ("s3", f"--endpoint {b.client.url.geturl()}"), ("cluster", "$TO_B"):
+        mirror = f"catena $A mirror {target} --state {state}.state refill refill"
+        run(f"{mirror} --once")
+        recreate()
+        b.put("refill/other", b"")
+        run(f"{mirror} --once")
+        equal(keys(b, "refill"), ["key", "other"])
+        print("the state of an older release")
+        run(f"rm {state}.state.target")
+        recreate()
+        run(f"{mirror} --once")
+        equal(keys(b, "refill"), ["key"])
+    process = start(f"{mirror} --metrics-listen 127.0.0.1:8336", "mirror.log")
+    caught_up()
+    recreate()
+    until("the running mirror notices", lambda: keys(b, "refill") == ["key"])
+    kill(process)
+
+
+def case_mass_deletion():
+    mirror = "catena $A mirror $TO_B --once --delete wrong wrong"
+    run("catena $A mb wrong; catena $B mb wrong")
+    a.put("wrong/a", b"")
+    for key in "xyz":
+        b.put(f"wrong/{key}", b"")
+    assert "--max-delete is 2" in run(f"{mirror} --max-delete 2", 1)
+    equal(keys(b, "wrong"), list("axyz"))
+    for options in "--dry-run", "":
+        assert "3 of 4" in run(f"{mirror} {options} 2>&1")
+    equal(keys(b, "wrong"), ["a"])
+
+
+def case_split_transaction():
+    failback = "catena $B mirror $TO_A --versions --failback --once bank bank 2>&1"
+    versioned("bank")
+    a.catena("txn set bank/ada 70 set bank/bob 30")
+    assert "transaction" not in run(failback)
+    b.put("bank/ada", b"50")
+    assert "ada is hidden, but a write of bob takes effect" in run(failback)
+
+
+def case_adopted_second():
+    versioned("adopt")
+    b.put("adopt/key", b"b")
+    second = b.histories("adopt")["key"][0]["time"][:19]
+    a.put("adopt/key", b"a")
+    equal(once("adopt", f"--versions --adopt-before {second}Z")["copied"], 1)
 
 
 def case_removed_during_failback():

@@ -2,8 +2,8 @@
 
 #include "base/prng.h"
 #include "tests/unit/base/suite.h"
+#include "tools/catena/mirror/mirror_barrier.h"
 #include "tools/catena/mirror/mirror_headers.h"
-#include "tools/catena/mirror/mirror_queue.h"
 
 enum { KEYS = 4, STEPS = 20000 };
 
@@ -42,7 +42,7 @@ START_TEST(mark_is_reached_only_when_earlier_changes_are_copied)
             key->job = NULL;
         } else if (key->job != NULL) {
             key->target = key->read;
-            mirror_queue_finish(&queue, key->job);
+            mirror_queue_finish(&queue, key->job, MIRROR_FAILURE_NONE);
             key->job = NULL;
         }
         if (!mirror_queue_is_at_mark(&queue))
@@ -55,6 +55,50 @@ START_TEST(mark_is_reached_only_when_earlier_changes_are_copied)
         mirror_queue_mark(&queue);
     }
     ck_assert_uint_gt(marks_while_busy, 100);
+    mirror_queue_release(&queue);
+}
+END_TEST
+
+START_TEST(failure_counts_until_the_key_succeeds_with_all_its_changes)
+{
+    struct mirror_queue queue;
+    mirror_queue_init(&queue);
+    mirror_queue_add(&queue, slice_of_text("a"), (struct catena_version){1, 1});
+    mirror_queue_finish(&queue, mirror_queue_take(&queue), MIRROR_FAILURE_COPY);
+    mirror_queue_mark(&queue);
+    ck_assert(mirror_queue_is_at_mark(&queue) && mirror_queue_take(&queue) == NULL);
+    mirror_queue_add(&queue, slice_of_text("a"), (struct catena_version){1, 2});
+    struct mirror_job *job = mirror_queue_take(&queue);
+    ck_assert(job->changed.lsn == 1 && mirror_queue_given_up(&queue) == 1);
+    mirror_queue_finish(&queue, job, MIRROR_FAILURE_NONE);
+    ck_assert(queue.count == 0 && mirror_queue_given_up(&queue) == 0);
+    mirror_queue_release(&queue);
+}
+END_TEST
+
+START_TEST(only_deletions_that_were_held_at_the_seal_are_released)
+{
+    const struct mirror_deletion sealed = {.key = slice_of_text("a"), .id = {1, 1}};
+    const struct mirror_deletion later = {.key = slice_of_text("a"), .id = {1, 2}};
+    const struct mirror_deletion rewritten = {.key = slice_of_text("b")};
+    struct mirror_queue queue;
+    struct mirror_barrier barrier;
+    mirror_queue_init(&queue);
+    mirror_barrier_init(&barrier);
+    ck_assert(!mirror_barrier_passes(&barrier, sealed) &&
+              !mirror_barrier_passes(&barrier, rewritten));
+    mirror_barrier_seal(&barrier);
+    mirror_barrier_forget(&barrier, rewritten.key);
+    ck_assert(!mirror_barrier_passes(&barrier, sealed) && !mirror_barrier_passes(&barrier, later) &&
+              !mirror_barrier_passes(&barrier, rewritten));
+    ck_assert_uint_eq(mirror_barrier_removals(&barrier), 1);
+    mirror_barrier_lift(&barrier, &queue);
+    ck_assert(mirror_barrier_passes(&barrier, sealed) && queue.count == 1);
+    ck_assert(!mirror_barrier_passes(&barrier, later) &&
+              !mirror_barrier_passes(&barrier, rewritten));
+    mirror_barrier_lower(&barrier);
+    ck_assert_uint_eq(barrier.count, 2);
+    mirror_barrier_release(&barrier);
     mirror_queue_release(&queue);
 }
 END_TEST
@@ -90,4 +134,6 @@ START_TEST(stamp_yields_to_the_users_metadata)
 END_TEST
 
 SUITE_MAIN("cli_mirror_core", mark_is_reached_only_when_earlier_changes_are_copied,
-           metadata_cannot_end_its_line, stamp_yields_to_the_users_metadata)
+           failure_counts_until_the_key_succeeds_with_all_its_changes,
+           only_deletions_that_were_held_at_the_seal_are_released, metadata_cannot_end_its_line,
+           stamp_yields_to_the_users_metadata)

@@ -1,14 +1,14 @@
 #include <ctype.h>
 
 #include "tests/unit/base/suite.h"
-#include "tools/catena/mirror/mirror_history.h"
+#include "tools/catena/mirror/mirror_origin.h"
 
 enum { SOURCE = 1, TARGET = 2, VERSIONS_MAX = 8 };
 
 struct side {
     struct catena_version_item items[VERSIONS_MAX];
-    struct mirror_version versions[VERSIONS_MAX];
-    struct mirror_history history;
+    struct history_version versions[VERSIONS_MAX];
+    struct history history;
     char actions[VERSIONS_MAX + 1];
 };
 
@@ -24,12 +24,12 @@ static void build(struct side *side, uint64_t site, const char *text)
         uint64_t origin = isdigit(name) ? SOURCE : TARGET;
         struct catena_version_item *item = &side->items[i];
         *item = (struct catena_version_item){.place = {1, name}, .mtime_ms = name};
-        side->versions[i] = mirror_version_of(item, NULL, origin);
+        mirror_version_init(&side->versions[i], item, NULL, origin);
         if (origin == site)
             continue;
         item->place.epoch = 2;
-        side->versions[i] =
-            mirror_version_of(item, mirror_source_id(&side->versions[i], origin, id), site);
+        mirror_version_init(&side->versions[i], item,
+                            mirror_source_id(&side->versions[i], origin, id), site);
     }
 }
 
@@ -42,15 +42,15 @@ static const char *actions_of(struct side *side)
 }
 
 /* A plan of NULL is a refusal. */
-static void expect(struct mirror_rules rules, const char *here, const char *there,
+static void expect(struct history_rules rules, const char *here, const char *there,
                    const char *plan_here, const char *plan_there)
 {
     struct side source;
     struct side target;
     build(&source, SOURCE, here);
     build(&target, TARGET, there);
-    mirror_history_match(&source.history, &target.history);
-    bool is_refused = mirror_history_plan(&source.history, &target.history, &rules) != NULL;
+    history_match(&source.history, &target.history);
+    bool is_refused = history_plan(&source.history, &target.history, &rules) != NULL;
     ck_assert_msg(is_refused == (plan_here == NULL), "%s to %s", here, there);
     if (plan_here != NULL)
         ck_assert_msg(strcmp(actions_of(&source), plan_here) == 0 &&
@@ -58,9 +58,9 @@ static void expect(struct mirror_rules rules, const char *here, const char *ther
                       "%s to %s: %s and %s", here, there, actions_of(&source), actions_of(&target));
 }
 
-static const struct mirror_rules plain = {0};
-static const struct mirror_rules deleting = {.deletes = true};
-static const struct mirror_rules failback = {.deletes = true, .is_failback = true};
+static const struct history_rules plain = {0};
+static const struct history_rules deleting = {.deletes = true};
+static const struct history_rules failback = {.deletes = true, .is_failback = true};
 
 START_TEST(older_version_never_goes_above_a_newer_one)
 {
@@ -94,7 +94,7 @@ END_TEST
 
 START_TEST(only_earlier_writes_are_adopted)
 {
-    const struct mirror_rules adopting = {.deletes = true, .adopt_before_ms = 'b'};
+    const struct history_rules adopting = {.deletes = true, .adopt_before_ms = 'b'};
     expect(adopting, "12", "1a", ".C", ".R");
     expect(adopting, "12", "1ab", NULL, NULL);
 }
@@ -106,12 +106,10 @@ START_TEST(trimming_keeps_all_that_a_change_concerns)
     struct side target;
     build(&source, SOURCE, "12356");
     build(&target, TARGET, "1245");
-    mirror_history_match(&source.history, &target.history);
-    ck_assert(
-        !mirror_history_trim(&source.history, &target.history, (struct catena_version){1, '1'}));
-    ck_assert(
-        mirror_history_trim(&source.history, &target.history, (struct catena_version){1, '4'}));
-    ck_assert_ptr_null(mirror_history_plan(&source.history, &target.history, &deleting));
+    history_match(&source.history, &target.history);
+    ck_assert(!history_trim(&source.history, &target.history, (struct catena_version){1, '1'}));
+    ck_assert(history_trim(&source.history, &target.history, (struct catena_version){1, '4'}));
+    ck_assert_ptr_null(history_plan(&source.history, &target.history, &deleting));
     ck_assert_str_eq(actions_of(&source), ".S.C");
     ck_assert_str_eq(actions_of(&target), ".R.");
 }
@@ -122,14 +120,18 @@ START_TEST(other_source_ids_count_as_originals)
     const char valid[] =
         "catena:000000000000000a:000000000000000b:000000000000000c:000000000000000d";
     const struct catena_version_item item = {0};
-    ck_assert_uint_eq(mirror_version_of(&item, valid, TARGET).sender, 0xd);
+    struct history_version version;
+    mirror_version_init(&version, &item, valid, TARGET);
+    ck_assert_uint_eq(version.sender, 0xd);
     for (size_t i = 0; i < sizeof valid; i++) {
         char id[MIRROR_SOURCE_ID_SIZE] = "";
         memcpy(id, valid, sizeof valid);
         id[i] = 'x';
-        ck_assert_uint_eq(mirror_version_of(&item, id, TARGET).origin.site, TARGET);
+        mirror_version_init(&version, &item, id, TARGET);
+        ck_assert_uint_eq(version.origin.site, TARGET);
         id[i] = valid[i] == '\0' ? '0' : '\0';
-        ck_assert_uint_eq(mirror_version_of(&item, id, TARGET).origin.site, TARGET);
+        mirror_version_init(&version, &item, id, TARGET);
+        ck_assert_uint_eq(version.origin.site, TARGET);
     }
 }
 END_TEST

@@ -6,6 +6,7 @@
 #include "base/bucket_name.h"
 #include "base/system/clock.h"
 #include "tools/catena/common/commands.h"
+#include "tools/catena/common/deletions.h"
 #include "tools/catena/common/preview.h"
 #include "tools/catena/common/protection.h"
 #include "tools/catena/common/s3_options.h"
@@ -18,6 +19,7 @@ enum {
     OPTION_STATE,
     OPTION_ONCE,
     OPTION_DELETE,
+    OPTION_MAX_DELETE,
     OPTION_JOBS,
     OPTION_DRY_RUN,
     OPTION_METRICS_LISTEN,
@@ -38,6 +40,7 @@ static const struct cli_option options[] = {
      "file that stores the position, so that the next run need not compare everything"},
     {"once", 0, NULL, "exit when the target has everything that existed at the start"},
     {"delete", 0, NULL, "remove from the target what the source does not have"},
+    DELETIONS_MAX_OPTION,
     {"jobs", 'j', "N", "objects copied concurrently (default 16)"},
     PREVIEW_OPTION,
     {"metrics-listen", 0, "HOST:PORT", "export the lag and other metrics for Prometheus"},
@@ -49,7 +52,7 @@ static const struct cli_option options[] = {
     {"versions", 0, NULL, "copy all versions and delete markers, with their times and locks"},
     {"failback", 0, NULL, "copy on top of versions that only the target has, and list those"},
     {"adopt-before", 0, "TIME",
-     "treat versions written at the target before this time (UTC) as copies"},
+     "treat versions written at the target up to this second (UTC) as copies"},
     UPDATE_BYPASS,
     {"endpoint", 0, "URL", "mirror to this S3 server"},
     S3_OPTION_REGION,
@@ -84,10 +87,10 @@ static enum cli_exit parse_options(struct cli *cli, struct mirror_plan *plan)
     plan->is_once = cli->values[OPTION_ONCE] != NULL || cli->values[OPTION_DRY_RUN] != NULL;
     plan->deletes = cli->values[OPTION_DELETE] != NULL;
     plan->is_failback = cli->values[OPTION_FAILBACK] != NULL;
-    return CLI_OK;
+    return deletions_parse(cli, &(uint64_t){0});
 }
 
-static enum cli_exit parse_rules(const struct mirror_plan *plan, struct mirror_rules *rules)
+static enum cli_exit parse_rules(const struct mirror_plan *plan, struct history_rules *rules)
 {
     const struct cli *cli = plan->cli;
     const char *adopt = cli->values[OPTION_ADOPT_BEFORE];
@@ -106,9 +109,10 @@ static enum cli_exit parse_rules(const struct mirror_plan *plan, struct mirror_r
             cli, CLI_USAGE,
             "--adopt-before %s: a past time in UTC is required, such as 2024-01-31T12:00:00Z",
             adopt);
-    *rules = (struct mirror_rules){.deletes = plan->deletes,
-                                   .is_failback = plan->is_failback,
-                                   .adopt_before_ms = (uint64_t)time * 1000};
+    *rules =
+        (struct history_rules){.deletes = plan->deletes,
+                               .is_failback = plan->is_failback,
+                               .adopt_before_ms = adopt != NULL ? ((uint64_t)time + 1) * 1000 : 0};
     return CLI_OK;
 }
 
@@ -192,7 +196,7 @@ static enum cli_exit run(struct cli *cli)
     char *from_key = NULL;
     char *to_key = NULL;
     struct mirror_plan plan = {.cli = cli, .from = &from};
-    struct mirror_rules rules = {0};
+    struct history_rules rules = {0};
     enum cli_exit exit = parse_options(cli, &plan);
     if (exit == CLI_OK)
         exit = parse_rules(&plan, &rules);

@@ -5,118 +5,78 @@
 #include <stdlib.h>
 
 #include "base/system/clock.h"
-#include "tools/catena/mirror/mirror_metrics.h"
+#include "base/system/file.h"
+#include "tools/catena/common/deletions.h"
 #include "tools/shared/escape.h"
-#include "tools/shared/json.h"
 
 #define AFTER_TAG "after:"
 
 enum {
-    PENDING_MAX = 10000, /* keys in memory; further changes wait in the cluster's history */
+    PENDING_MAX = 10000,        /* keys in memory; further changes wait in the cluster's history */
+    DRAIN_PENDING_MAX = 200000, /* the same while the feed is read up to its end */
     WATCH_WAIT_MS = 100,
     WORK_WAIT_MS = 10,
-    RETRY_MS = 500,
     SAVE_EVERY_US = 1000000,
     ONCE_ROUNDS_MAX = 1000,
     CHECKPOINT_KEYS = 1000,     /* of a comparison */
     CHECKPOINT_ROUNDS_MAX = 16, /* of changes at one checkpoint, so that the comparison ends */
+    BARRIER_ROUNDS_MAX = 8,
 };
 
 struct mirror {
     const struct mirror_plan *plan;
     struct cli *cli;
     struct position_file *file;
-    struct mirror_workers *workers;
+    struct mirror_workers workers;
     struct mirror_tally tally;
     struct mirror_metrics *metrics;
     void *link;
+    /* A single run without a state has no use for a history, which would be kept for ever. */
+    bool watches;
     struct catena_watch *watch; /* NULL: a comparison is due */
-    struct text compared;       /* the last checkpoint of an unfinished comparison; empty: none */
-    char *marked;               /* the position to save when the workers reach their mark */
-    uint64_t marked_us;
-    bool owes_summary;         /* of a comparison, at that mark */
-    uint64_t failing_since_us; /* this thread's calls; 0: the last one succeeded */
-    enum cli_exit exit;        /* not CLI_OK: it ends, and has said why */
+    uint64_t *sums;       /* without a watch: of the source's last listing (mirror_target.h) */
+    struct text compared; /* the last checkpoint of an unfinished comparison; empty: none */
+    char *checkpoint;     /* the line to save when the workers reach their mark */
+    uint64_t settled_us;
+    bool has_settled;
+    bool is_removal_refused; /* by the guard: for the rest of the run */
+    uint64_t target_id;      /* of its bucket; 0: unknown */
+    uint64_t identified_us;
+    struct pool_retry retry; /* of this thread's calls */
+    enum cli_exit exit;      /* not CLI_OK: it ends, and has said why */
 };
 
-static void print_summary(const struct mirror *mirror, const char *event)
-{
-    const struct mirror_tally *tally = &mirror->tally;
-    bool is_dry_run = mirror->plan->target->is_dry_run;
-    char amount[SHOW_SIZE];
-    if (mirror->cli->is_json) {
-        struct json json;
-        json_begin_line(&json, stdout);
-        json_text(&json, "event", event);
-        if (is_dry_run)
-            json_bool(&json, "dry_run", true);
-        json_number(&json, "copied", tally->events[MIRROR_EVENT_COPIED]);
-        json_number(&json, "bytes", tally->bytes);
-        json_number(&json, "removed", tally->events[MIRROR_EVENT_REMOVED]);
-        json_number(&json, "unchanged", tally->same);
-        json_number(&json, "failed", tally->failed);
-        json_number(&json, "pending", tally->pending);
-        for (size_t kind = MIRROR_EVENT_SAVED; kind < MIRROR_EVENT_KINDS; kind++)
-            json_number(&json, mirror_event_names[kind], tally->events[kind]);
-        json_finish(&json);
-    } else if (!mirror->cli->is_quiet) {
-        (void)printf("%s: %" PRIu64 " copied (%s), %" PRIu64 " removed, %" PRIu64
-                     " unchanged, %" PRIu64 " failed, %zu pending",
-                     is_dry_run ? "dry run" : event, tally->events[MIRROR_EVENT_COPIED],
-                     show_bytes(tally->bytes, amount), tally->events[MIRROR_EVENT_REMOVED],
-                     tally->same, tally->failed, tally->pending);
-        for (size_t kind = MIRROR_EVENT_SAVED; kind < MIRROR_EVENT_KINDS; kind++)
-            if (tally->events[kind] > 0)
-                (void)printf(", %" PRIu64 " %s", tally->events[kind], mirror_event_names[kind]);
-        (void)printf("\n");
-    }
-}
-
-/* ---- positions ---- */
+/* ---- waiting ---- */
 
 static void mark(struct mirror *mirror)
 {
-    struct text line = {0};
-    char *position = catena_watch_position(mirror->watch);
-    if (mirror->compared.length > 0) {
-        text_append(&line, AFTER_TAG);
-        gw_uri_encode(&line, slice_of(mirror->compared.data, mirror->compared.length), true);
-        text_append(&line, " ");
-    }
-    free(mirror->marked);
-    mirror->marked = cli_format("%s%s", text_cstr(&line), position);
-    free(position);
-    text_release(&line);
-    mirror->marked_us = clock_monotonic_us();
-    mirror_workers_mark(mirror->workers);
-    mirror_metrics_mark(mirror->metrics);
+    free(mirror->checkpoint);
+    mirror->checkpoint = NULL;
+    mirror_workers_lock(&mirror->workers);
+    mirror_queue_mark(&mirror->workers.queue);
+    mirror_workers_unlock(&mirror->workers);
 }
 
-static void save_if_reached(struct mirror *mirror)
+/* What was given up is not forgotten: without a position the next start compares. */
+static void save(struct mirror *mirror, const char *line)
 {
-    if (mirror->marked == NULL || !mirror->tally.is_at_mark || mirror->exit != CLI_OK)
-        return;
-    /* What was left out is not forgotten: without a position the next start compares. */
-    bool is_whole = mirror->tally.failed == 0;
-    mirror->exit = position_file_save(mirror->file, mirror->cli, is_whole ? mirror->marked : NULL);
-    free(mirror->marked);
-    mirror->marked = NULL;
-    mirror_metrics_mark_reached(mirror->metrics);
-    if (mirror->owes_summary) {
-        mirror->metrics->is_comparing = false;
-        print_summary(mirror, "compared");
-        (void)fflush(stdout);
-    }
-    mirror->owes_summary = false;
+    if (mirror->exit == CLI_OK)
+        mirror->exit = position_file_save(mirror->file, mirror->cli,
+                                          mirror->tally.given_up == 0 ? line : NULL);
 }
 
 /* Prints and saves what is due. False: it ends. */
 static bool goes_on(struct mirror *mirror)
 {
-    mirror->tally = mirror_workers_report(mirror->workers);
+    mirror->tally = mirror_workers_report(&mirror->workers);
     mirror_metrics_count(mirror->metrics, &mirror->tally);
-    save_if_reached(mirror);
-    return mirror->exit == CLI_OK && !mirror->tally.is_over && !interrupt_seen();
+    if (mirror->checkpoint != NULL && mirror->tally.is_at_mark) {
+        if (mirror->tally.held == 0)
+            save(mirror, mirror->checkpoint);
+        free(mirror->checkpoint);
+        mirror->checkpoint = NULL;
+    }
+    return mirror->exit == CLI_OK && pool_goes_on(&mirror->workers.pool);
 }
 
 static bool wait_for_workers(struct mirror *mirror, size_t pending_max)
@@ -133,28 +93,27 @@ static bool wait_for_workers(struct mirror *mirror, size_t pending_max)
 static bool succeeded(struct mirror *mirror, struct mirror_result result)
 {
     const struct name *from = mirror->plan->from;
-    bool is_first = mirror->failing_since_us == 0;
+    const struct pool *pool = &mirror->workers.pool;
+    bool is_first = mirror->retry.since_us == 0;
     if (result.outcome == MIRROR_DONE) {
         if (!is_first)
             cli_note(mirror->cli, "the mirror resumes");
-        mirror->failing_since_us = 0;
+        mirror->retry = (struct pool_retry){0};
         return true;
     }
-    if (is_first)
-        mirror->failing_since_us = clock_monotonic_us();
+    const char *why = result.why != NULL ? result.why : "a request that was refused";
+    enum cli_exit exit = result.why != NULL ? result.exit : CLI_FAILED;
+    if (is_first && result.outcome == MIRROR_LATER)
+        (void)cli_error(mirror->cli, exit, "waiting for %s", why);
     if (result.outcome == MIRROR_REFUSED ||
-        (result.outcome == MIRROR_LATER &&
-         !mirror_has_patience(mirror->plan, mirror->failing_since_us))) {
-        mirror->exit = cli_error(mirror->cli, result.exit, "cannot mirror %s/%s: %s", from->bucket,
-                                 from->key, result.why);
-    } else {
-        if (is_first && result.outcome == MIRROR_LATER)
-            (void)cli_error(mirror->cli, result.exit, "waiting for %s", result.why);
-        (void)poll(NULL, 0, RETRY_MS);
-    }
+        (!pool_retry(pool, &mirror->retry, true) && pool_goes_on(pool)))
+        mirror->exit =
+            cli_error(mirror->cli, exit, "cannot mirror %s/%s: %s", from->bucket, from->key, why);
     free(result.why);
     return false;
 }
+
+/* ---- the change feed ---- */
 
 static enum catena_status open_watch(struct mirror *mirror, const char *position)
 {
@@ -169,7 +128,8 @@ static void drop_watch(struct mirror *mirror, const char *why)
     catena_watch_close(mirror->watch);
     mirror->watch = NULL;
     mirror->metrics->is_comparing = true;
-    mirror->owes_summary = false;
+    free(mirror->checkpoint);
+    mirror->checkpoint = NULL;
     text_clear(&mirror->compared);
 }
 
@@ -202,10 +162,50 @@ static bool add_changes(struct mirror *mirror, uint32_t wait_ms, size_t *ret_cou
         struct slice key =
             slice_of(changes[i].key + prefix_length, changes[i].key_length - prefix_length);
         if (!is_journal(mirror->plan, key))
-            mirror_workers_add(mirror->workers, key, changes[i].id);
+            mirror_workers_add(&mirror->workers, key, changes[i].id);
         mirror_metrics_change_read(mirror->metrics, changes[i].time_ms);
     }
     return true;
+}
+
+static bool follow(struct mirror *mirror, uint32_t wait_ms)
+{
+    size_t count = 0;
+    return add_changes(mirror, mirror_metrics_want_probe(mirror->metrics) ? 0 : wait_ms, &count);
+}
+
+/* Gives the workers all changes that were made before the call. False: the mirror ends, or must
+ * compare. */
+static bool drain(struct mirror *mirror, uint64_t rounds_max)
+{
+    size_t count = 0;
+    catena_watch_mark(mirror->watch);
+    while (mirror->watch != NULL && wait_for_workers(mirror, DRAIN_PENDING_MAX)) {
+        if (catena_watch_is_past_mark(mirror->watch))
+            return true;
+        /* Writers that outrun the mirror would keep a single run from ending; a listing ends. */
+        if (rounds_max-- == 0)
+            drop_watch(mirror, "the changes do not end");
+        else
+            (void)add_changes(mirror, 0, &count);
+    }
+    return false;
+}
+
+/* Waits until the keys that the workers have now are done, but for their held deletions. False: as
+ * above. */
+static bool catch_up(struct mirror *mirror)
+{
+    mark(mirror);
+    while (goes_on(mirror) && (mirror->watch != NULL || !mirror->watches)) {
+        if (mirror->tally.is_at_mark)
+            return true;
+        if (mirror->plan->is_once || mirror->tally.pending > PENDING_MAX)
+            (void)poll(NULL, 0, WORK_WAIT_MS);
+        else
+            (void)follow(mirror, WORK_WAIT_MS);
+    }
+    return false;
 }
 
 /* ---- the comparison ---- */
@@ -218,11 +218,17 @@ static void checkpoint(struct mirror *mirror, struct slice key)
     for (unsigned round = 0; round < CHECKPOINT_ROUNDS_MAX && count > 0; round++)
         if (!wait_for_workers(mirror, PENDING_MAX) || !add_changes(mirror, 0, &count))
             return;
-    if (mirror->marked != NULL || key.length == 0)
+    if (mirror->checkpoint != NULL || key.length == 0)
         return;
     text_clear(&mirror->compared);
     text_append_bytes(&mirror->compared, key);
+    struct text encoded = {0};
+    char *position = catena_watch_position(mirror->watch);
+    gw_uri_encode(&encoded, key, true);
     mark(mirror);
+    mirror->checkpoint = cli_format(AFTER_TAG "%s %s", text_cstr(&encoded), position);
+    free(position);
+    text_release(&encoded);
 }
 
 struct cursor {
@@ -230,6 +236,12 @@ struct cursor {
     struct mirror_page page;
     size_t at;
 };
+
+static struct cursor cursor_of(const struct mirror *mirror, bool is_target)
+{
+    return (struct cursor){.is_target = is_target,
+                           .page.with_deleted = mirror->plan->target->sync_versions != NULL};
+}
 
 /* False: it is at its end, or the mirror is. */
 static bool peek_any(struct mirror *mirror, struct cursor *cursor, struct slice *ret_key)
@@ -303,7 +315,7 @@ static void add_all(struct mirror *mirror, struct cursor *source, struct cursor 
             return;
         }
         int order = !has_there ? -1 : !has_here ? 1 : slice_compare(here, there);
-        mirror_workers_add(mirror->workers, order <= 0 ? here : there, (struct catena_version){0});
+        mirror_workers_add(&mirror->workers, order <= 0 ? here : there, (struct catena_version){0});
         if (++added % CHECKPOINT_KEYS == 0 && mirror->watch != NULL)
             checkpoint(mirror, order <= 0 ? here : there);
         source->at += order <= 0;
@@ -330,50 +342,228 @@ static struct mirror_result check_bucket(const struct mirror_plan *plan)
 /* True: the workers have all keys. */
 static bool compare(struct mirror *mirror)
 {
+    const struct mirror_plan *plan = mirror->plan;
     bool is_resumed = mirror->watch != NULL;
-    /* A single run without a state has no use for a history, which would be kept for ever. */
-    bool watches = !mirror->plan->is_once || mirror->file->path != NULL;
-    bool needs_same_bucket = mirror->plan->deletes || mirror->plan->target->sync_versions != NULL;
-    if (needs_same_bucket && !succeeded(mirror, check_bucket(mirror->plan)))
+    bool can_delete = plan->deletes || plan->target->sync_versions != NULL;
+    if (can_delete && !succeeded(mirror, check_bucket(plan)))
         return false;
-    if (watches && !is_resumed &&
+    if (mirror->watches && !is_resumed &&
         !succeeded(mirror, mirror_result_of(open_watch(mirror, NULL), "source")))
         return false;
-    bool lists_target = mirror->plan->deletes || mirror->plan->is_failback;
     struct text start = mirror->compared;
-    struct slice after = slice_of(start.data, start.length);
-    struct cursor source = {.page.after = after};
-    struct cursor target = {.is_target = true, .page = {.after = after, .is_last = !lists_target}};
-    source.page.with_deleted = target.page.with_deleted =
-        mirror->plan->target->sync_versions != NULL;
+    struct cursor source = cursor_of(mirror, false);
+    struct cursor target = cursor_of(mirror, true);
+    source.page.after = target.page.after = slice_of(start.data, start.length);
+    target.page.is_last = !plan->deletes && !plan->is_failback;
+    if (can_delete && !mirror->watches && name_snapshot(plan->from) == NULL)
+        source.page.sums = mirror->sums = mem_calloc(MIRROR_SLOTS, sizeof *mirror->sums);
     text_init(&mirror->compared);
     add_all(mirror, &source, &target);
     mirror_page_release(&source.page);
     mirror_page_release(&target.page);
     text_release(&start);
     text_clear(&mirror->compared);
-    if (!goes_on(mirror))
-        return false;
-    if (mirror->watch != NULL)
-        mark(mirror);
-    mirror->owes_summary = !mirror->plan->is_once && mirror->watch != NULL;
-    return !is_resumed; /* the keys before the checkpoint may have changed since */
+    /* The keys before the checkpoint may have changed since. */
+    return is_resumed && plan->is_once ? drain(mirror, ONCE_ROUNDS_MAX) : goes_on(mirror);
 }
 
-/* ---- following ---- */
+/* ---- deletions ---- */
 
-/* True: there were none. */
-static bool take_changes(struct mirror *mirror)
+/* Stands in for drain() where there is no feed: lists the source again, and gives the workers the
+ * keys that may have changed since the last listing. */
+static bool relist(struct mirror *mirror)
 {
-    size_t count = 0;
-    bool probes = mirror->plan->is_once || mirror_metrics_want_probe(mirror->metrics);
-    if (!add_changes(mirror, probes ? 0 : WATCH_WAIT_MS, &count))
+    uint64_t *before = mirror->sums;
+    struct slice key;
+    struct cursor sums = cursor_of(mirror, false);
+    struct cursor keys = cursor_of(mirror, false);
+    if (before == NULL) /* a snapshot */
+        return true;
+    sums.page.sums = mirror->sums = mem_calloc(MIRROR_SLOTS, sizeof *before);
+    while (peek_any(mirror, &sums, &key))
+        sums.at = sums.page.count;
+    keys.page.is_last = memcmp(before, mirror->sums, MIRROR_SLOTS * sizeof *before) == 0;
+    for (; peek(mirror, &keys, &key); keys.at++) {
+        size_t slot = mirror_slot_of(key);
+        if (before[slot] != mirror->sums[slot] && wait_for_workers(mirror, PENDING_MAX))
+            mirror_workers_add(&mirror->workers, key, (struct catena_version){0});
+    }
+    mirror_page_release(&sums.page);
+    mirror_page_release(&keys.page);
+    mem_free(before);
+    return goes_on(mirror);
+}
+
+/* Copies all that the source has by now (R176). A key that is gone when its turn comes may have
+ * been renamed once more, so then another round follows. */
+static bool pass_barrier(struct mirror *mirror)
+{
+    for (unsigned round = 0; round < BARRIER_ROUNDS_MAX; round++) {
+        uint64_t absent = mirror->tally.absent;
+        if (!(mirror->watches ? drain(mirror, UINT64_MAX) : relist(mirror)) || !catch_up(mirror))
+            return false;
+        if (mirror->tally.absent == absent)
+            break;
+    }
+    return true;
+}
+
+/* Whether the guard (D202) allows so many more removals. */
+static bool may_remove(struct mirror *mirror, uint64_t count)
+{
+    const struct name *to = mirror->plan->target->name;
+    struct cursor target = cursor_of(mirror, true);
+    struct slice key;
+    if (count == 0)
+        return true;
+    bool has_limit = cli_value(mirror->cli, "max-delete") != NULL;
+    if (has_limit && !mirror->plan->target->is_dry_run)
+        count += mirror->tally.events[MIRROR_EVENT_REMOVED];
+    /* Only as far as it takes to know that most of the target stays. */
+    while (!has_limit && target.page.entries / 2 < count && peek_any(mirror, &target, &key))
+        target.at = target.page.count;
+    mirror_page_release(&target.page);
+    if (!goes_on(mirror))
         return false;
-    bool is_due =
-        mirror->marked == NULL && clock_monotonic_us() - mirror->marked_us >= SAVE_EVERY_US;
-    if (is_due || (mirror->plan->is_once && count == 0))
-        mark(mirror);
-    return count == 0;
+    /* A mirror that follows must not stop for a question. */
+    struct cli cli = *mirror->cli;
+    cli.is_quiet = cli.is_quiet || mirror->has_settled;
+    char *name = cli_format("%s/%s", to->bucket, to->key);
+    enum cli_exit exit = deletions_check(&cli, count, has_limit ? UINT64_MAX : target.page.entries,
+                                         name, "the deletions are held back");
+    free(name);
+    mirror->is_removal_refused = exit != CLI_OK;
+    if (mirror->plan->is_once)
+        mirror->exit = exit;
+    return exit == CLI_OK;
+}
+
+/* Makes the deletions that are held, unless *ret_is_holding. False: as for drain(). */
+static bool delete_held(struct mirror *mirror, bool *ret_is_holding)
+{
+    struct mirror_workers *workers = &mirror->workers;
+    *ret_is_holding = true;
+    if (mirror->tally.uncopied > 0 || mirror->is_removal_refused)
+        return true;
+    mirror_workers_lock(workers);
+    mirror_barrier_seal(&workers->barrier);
+    mirror_workers_unlock(workers);
+    if (!pass_barrier(mirror))
+        return false;
+    mirror_workers_lock(workers);
+    uint64_t removals = mirror_barrier_removals(&workers->barrier);
+    mirror_workers_unlock(workers);
+    if (mirror->tally.uncopied > 0 || !may_remove(mirror, removals))
+        return goes_on(mirror);
+    *ret_is_holding = false;
+    mirror_workers_lock(workers);
+    mirror_barrier_lift(&workers->barrier, &workers->queue);
+    mirror_workers_unlock(workers);
+    bool is_done = catch_up(mirror);
+    mirror_workers_lock(workers);
+    if (!is_done)
+        mirror_barrier_seal(&workers->barrier);
+    mirror_barrier_lower(&workers->barrier);
+    mirror_workers_unlock(workers);
+    return is_done && goes_on(mirror);
+}
+
+/* Finishes what the workers were told so far, and saves the position. False: as for drain(). */
+static bool settle(struct mirror *mirror)
+{
+    struct mirror_metrics *metrics = mirror->metrics;
+    char *position = catena_watch_position(mirror->watch);
+    bool is_holding = false;
+    mirror->settled_us = clock_monotonic_us();
+    mirror_metrics_mark(metrics);
+    bool is_done =
+        catch_up(mirror) && (mirror->tally.held == 0 || delete_held(mirror, &is_holding));
+    if (is_done && (!is_holding || mirror->tally.given_up > 0))
+        save(mirror, position);
+    free(position);
+    if (!is_done)
+        return false;
+    if (!is_holding && mirror->tally.given_up == 0)
+        mirror_metrics_mark_reached(metrics);
+    if (is_holding && !metrics->is_holding && !mirror->is_removal_refused)
+        (void)cli_error(
+            mirror->cli, CLI_FAILED,
+            "deletions are held back, because a key that could not be copied may be the "
+            "new name of a deleted one: remove the cause, then write that key again or "
+            "restart the mirror");
+    metrics->is_holding = is_holding;
+    if (metrics->is_comparing && !mirror->plan->is_once)
+        mirror_report_summary(mirror->cli, &mirror->tally, "compared");
+    metrics->is_comparing = false;
+    if (mirror->plan->target->is_dry_run)
+        (void)may_remove(mirror, mirror->tally.events[MIRROR_EVENT_REMOVED]);
+    mirror_report_review(mirror->cli, &mirror->workers.review);
+    mirror->has_settled = true;
+    return true;
+}
+
+/* ---- what a position is good for ---- */
+
+static void start_over(struct mirror *mirror, const char *why)
+{
+    save(mirror, NULL);
+    drop_watch(mirror, why);
+}
+
+/* Beside the state file, which older releases must be able to read. */
+static void check_saved_target(struct mirror *mirror)
+{
+    struct buf *saved = NULL;
+    char *path = cli_format("%s.target", mirror->file->path);
+    char *line = cli_format("%" PRIu64 "\n", mirror->target_id);
+    enum err err = file_read(path, 64, &saved);
+    bool is_same = err == ERR_OK && slice_equal(buf_slice(saved), slice_of_text(line));
+    if (!is_same && err != ERR_NOT_FOUND && mirror->watch != NULL)
+        start_over(mirror, "the target bucket was created again");
+    if (!is_same && mirror->exit == CLI_OK &&
+        (err = file_write(path, slice_of_text(line))) != ERR_OK)
+        mirror->exit =
+            cli_error(mirror->cli, CLI_FAILED, "cannot write %s: %s", path, err_text(err));
+    buf_unref(saved);
+    free(line);
+    free(path);
+}
+
+/* A bucket of the same name has nothing of what the old one was sent. */
+static void check_target(struct mirror *mirror)
+{
+    const struct mirror_target *target = mirror->plan->target;
+    uint64_t before = mirror->target_id;
+    if (!mirror->watches ||
+        (mirror->identified_us != 0 &&
+         clock_monotonic_us() - mirror->identified_us < (uint64_t)target->identify_every_ms * 1000))
+        return;
+    uint64_t id = target->identify(mirror->link);
+    mirror->identified_us = clock_monotonic_us();
+    if (id == 0 || id == before)
+        return;
+    mirror->target_id = id;
+    if (before != 0 && target->sync_versions != NULL)
+        mirror->exit = cli_error(
+            mirror->cli, CLI_FAILED,
+            "the target bucket %s was created again: start the mirror without its old state file",
+            target->name->bucket);
+    else if (before != 0)
+        start_over(mirror, "the target bucket was created again");
+    if (mirror->file->path != NULL && target->sync_versions == NULL)
+        check_saved_target(mirror);
+}
+
+/* Not every target can be identified, and older releases saved no identity. */
+static void check_not_empty(struct mirror *mirror)
+{
+    struct slice key;
+    struct cursor target = cursor_of(mirror, true);
+    struct cursor source = cursor_of(mirror, false);
+    if (!peek(mirror, &target, &key) && goes_on(mirror) && peek(mirror, &source, &key))
+        start_over(mirror, "the target is empty");
+    mirror_page_release(&target.page);
+    mirror_page_release(&source.page);
 }
 
 /* Returns the watch's part of a saved line. A malformed line is left for the watch to reject. */
@@ -397,41 +587,48 @@ static void resume(struct mirror *mirror)
     else if (status != CATENA_OK)
         mirror->exit = cli_status_error(mirror->cli, status, NULL, "cannot resume from %s",
                                         mirror->file->path);
+    else
+        check_not_empty(mirror);
 }
 
-static void feed_workers(struct mirror *mirror)
+/* ---- a run ---- */
+
+/* True: it is time to settle. */
+static bool feed_workers(struct mirror *mirror)
 {
-    bool is_once = mirror->plan->is_once;
-    for (uint64_t round = 0; wait_for_workers(mirror, PENDING_MAX); round++) {
-        /* Writers that never pause would keep a single run from ending; a listing ends. */
-        if (is_once && round == ONCE_ROUNDS_MAX)
-            drop_watch(mirror, "the changes do not end");
-        bool must_compare = mirror->watch == NULL || mirror->compared.length > 0;
-        bool has_all = must_compare ? compare(mirror) : take_changes(mirror);
-        if (has_all && is_once)
-            return;
-    }
+    if (mirror->watch == NULL || mirror->compared.length > 0)
+        return compare(mirror);
+    if (mirror->plan->is_once)
+        return drain(mirror, ONCE_ROUNDS_MAX);
+    return follow(mirror, WATCH_WAIT_MS) &&
+           clock_monotonic_us() - mirror->settled_us >= SAVE_EVERY_US;
 }
 
 enum cli_exit mirror_run(const struct mirror_plan *plan, struct position_file *file,
                          struct mirror_metrics *metrics)
 {
-    struct mirror mirror = {.plan = plan, .cli = plan->cli, .file = file, .metrics = metrics};
-    mirror.workers = mirror_workers_start(plan);
-    if (mirror.workers == NULL)
-        return cli_error(plan->cli, CLI_FAILED, "cannot start a thread");
-    mirror.link = plan->target->link_open(plan->target);
+    struct mirror mirror = {.plan = plan,
+                            .cli = plan->cli,
+                            .file = file,
+                            .metrics = metrics,
+                            .link = plan->target->link_open(plan->target),
+                            .watches = !plan->is_once || file->path != NULL};
+    mirror_workers_start(&mirror.workers, plan);
     interrupt_catch();
     if (file->position != NULL)
         resume(&mirror);
-    feed_workers(&mirror);
-    (void)wait_for_workers(&mirror, 0);
-    mirror.tally = mirror_workers_stop(mirror.workers);
-    save_if_reached(&mirror);
-    print_summary(&mirror, "ended");
+    for (bool is_done = false; !is_done && goes_on(&mirror);) {
+        check_target(&mirror);
+        is_done = wait_for_workers(&mirror, PENDING_MAX) && feed_workers(&mirror) &&
+                  settle(&mirror) && plan->is_once;
+    }
+    mirror.tally = mirror_workers_stop(&mirror.workers);
+    mirror_report_review(plan->cli, &mirror.workers.review);
+    mirror_report_summary(plan->cli, &mirror.tally, "ended");
     plan->target->link_close(mirror.link);
     catena_watch_close(mirror.watch);
-    free(mirror.marked);
+    free(mirror.checkpoint);
+    mem_free(mirror.sums);
     text_release(&mirror.compared);
     if (mirror.exit != CLI_OK)
         return mirror.exit;

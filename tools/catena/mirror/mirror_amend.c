@@ -133,7 +133,7 @@ static struct mirror_result stat_version(struct catena_client *client, const cha
 }
 
 struct mirror_result mirror_amend(const struct mirror_source *source, struct mirror_destination to,
-                                  const struct mirror_version *copy,
+                                  const struct history_version *copy,
                                   struct mirror_amend_options options)
 {
     struct catena_info here = {0};

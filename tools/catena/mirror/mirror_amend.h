@@ -6,8 +6,8 @@
 #ifndef CATENA_TOOLS_CATENA_MIRROR_AMEND_H
 #define CATENA_TOOLS_CATENA_MIRROR_AMEND_H
 
-#include "tools/catena/mirror/mirror_history.h"
-#include "tools/catena/mirror/mirror_transfer.h"
+#include "tools/catena/mirror/mirror_origin.h"
+#include "tools/catena/mirror/mirror_source.h"
 
 struct mirror_amend_options {
     bool is_dry_run;
@@ -16,7 +16,7 @@ struct mirror_amend_options {
 
 /* copy: a version of the target that has a match. MIRROR_SAME: nothing differed. */
 struct mirror_result mirror_amend(const struct mirror_source *source, struct mirror_destination to,
-                                  const struct mirror_version *copy,
+                                  const struct history_version *copy,
                                   struct mirror_amend_options options);
 
 #endif

@@ -62,7 +62,7 @@ static struct mirror_result set_aside(const struct cluster *cluster, struct slic
                                 .client = cluster->client,
                                 .bucket = cluster->target.name->bucket,
                                 .key = key,
-                                .is_stopping = source->is_stopping};
+                                .pool = source->pool};
     bool is_saved = look(&to, &saved) == CATENA_OK && mirror_object_is_same(there, &saved);
     if (!is_saved && !cluster->target.is_dry_run)
         result = mirror_object_copy(&old, &to);
@@ -103,7 +103,9 @@ static struct mirror_result remove_key(void *link, struct slice key, struct mirr
     if (status != CATENA_OK)
         return status == CATENA_NO_KEY ? mirror_plainly(MIRROR_SAME)
                                        : mirror_result_of(status, "target");
-    struct mirror_result result = set_aside(cluster, key, &there, source);
+    struct mirror_result result = source->may_delete(source, (struct catena_version){0}, false)
+                                      ? set_aside(cluster, key, &there, source)
+                                      : mirror_plainly(MIRROR_HELD);
     catena_info_release(&there);
     if (result.outcome != MIRROR_DONE || cluster->target.is_dry_run)
         return result;
@@ -124,6 +126,15 @@ static struct mirror_result list(void *link, struct mirror_page *page)
     const struct cluster *cluster = link;
     return mirror_result_of(mirror_page_list(page, cluster->client, cluster->target.name),
                             "target");
+}
+
+static uint64_t identify(void *link)
+{
+    const struct cluster *cluster = link;
+    uint64_t created_ms = 0;
+    free(mirror_find_bucket(cluster->client, cluster->target.name->bucket, "target", &created_ms)
+             .why);
+    return created_ms;
 }
 
 static struct mirror_result is_source(void *link, bool *ret_is)
@@ -296,7 +307,7 @@ static enum cli_exit identify_buckets(struct cluster *cluster, const char *from)
 }
 
 enum cli_exit mirror_cluster_new(struct cli *cli, const struct name *from, const struct name *name,
-                                 const struct mirror_rules *rules,
+                                 const struct history_rules *rules,
                                  struct mirror_target **ret_target)
 {
     struct mirror_sites sites = {.rules = *rules, .is_dry_run = preview_is_on(cli)};
@@ -330,6 +341,8 @@ enum cli_exit mirror_cluster_new(struct cli *cli, const struct name *from, const
         .store = store,
         .remove = remove_key,
         .sync_versions = cli_value(cli, "versions") != NULL ? sync_versions : NULL,
+        .identify = identify,
+        .identify_every_ms = 5000,
         .is_source = is_source,
         .free = cluster_free,
     };

@@ -14,11 +14,13 @@ static void print_metrics(void *context, struct text *out)
     (void)pthread_mutex_unlock(&metrics->mutex);
     metrics_one_us(out, "catena_mirror_lag_seconds", "gauge",
                    now_ms > point_ms ? (now_ms - point_ms) * 1000 : 0,
-                   "Changes older than this are in the target, unless their key has failed.");
+                   "Changes older than this are in the target. It grows while a key is given up.");
     metrics_one(out, "catena_mirror_comparing", "gauge", metrics->is_comparing,
                 "1 during a comparison of all keys; the target may then lack objects of any age.");
     metrics_one(out, "catena_mirror_pending_keys", "gauge", tally.pending,
                 "Keys that are queued or being copied; more may wait in the change feed.");
+    metrics_one(out, "catena_mirror_held_deletions", "gauge", metrics->is_holding ? tally.held : 0,
+                "Deletions held back because a key could not be copied, or by --max-delete.");
     metrics_one(out, "catena_mirror_copied_total", "counter", tally.events[MIRROR_EVENT_COPIED],
                 "Objects, versions and delete markers copied.");
     metrics_one(out, "catena_mirror_copied_bytes_total", "counter", tally.bytes,

@@ -8,7 +8,7 @@
 
 #include <pthread.h>
 
-#include "tools/catena/mirror/mirror_workers.h"
+#include "tools/catena/mirror/mirror_report.h"
 
 struct mirror_metrics {
     struct admin_port *port; /* NULL: nothing is exported */
@@ -19,7 +19,8 @@ struct mirror_metrics {
     uint64_t marked_ms;   /* the recovery point once the mark is reached */
     _Atomic uint64_t recovery_point_ms;
     atomic_bool is_comparing;
-    pthread_mutex_t mutex; /* guards the tally */
+    atomic_bool is_holding; /* deletions wait for an operator */
+    pthread_mutex_t mutex;  /* guards the tally */
     struct mirror_tally tally;
 };
 

@@ -6,7 +6,6 @@
 #include "base/hash.h"
 #include "base/object_meta.h"
 #include "base/sealed.h"
-#include "tools/shared/sealed_meta.h"
 
 enum {
     DIGITS = 16,
@@ -93,47 +92,41 @@ static bool is_copy(const struct catena_info *copy, const struct catena_info *so
            slice_equal(slice_of(bytes, meta.length), meta_of(copy));
 }
 
-/* An encrypted value whose parts have many different sizes cannot be decrypted without them. */
-static bool needs_its_parts(const struct catena_info *info)
-{
-    struct sealed sealed;
-    return sealed_find(meta_of(info), &sealed) && sealed.run_count == 0;
-}
-
 bool mirror_object_is_same(const struct catena_info *a, const struct catena_info *b)
 {
     return is_copy(a, b) || is_copy(b, a);
 }
 
-/* ---- whole values ---- */
+/* ---- values ---- */
 
-struct mirror_result mirror_object_copy(struct mirror_source *source,
-                                        const struct mirror_destination *to)
+/* The open value, or with `appends` the rest of it. */
+static struct mirror_result send_value(struct mirror_source *source, struct mirror_destination to,
+                                       bool appends)
 {
     uint8_t bytes[GW_META_BYTES_MAX];
     struct gw_record_writer meta = {.out = bytes};
     struct catena_put_stream *stream = NULL;
-    uint64_t checksum = 0;
-    struct mirror_result result = mirror_source_open_stored(source, 0);
-    if (result.outcome != MIRROR_DONE)
-        return result;
-    if (needs_its_parts(&source->info)) {
-        struct catena_op_options op = stamped(to->op, &source->info, 0, &meta);
-        return mirror_transfer(source, to, &op, NULL);
+    bool is_joined = !appends && catena_info_is_appended(&source->info);
+    struct checksum_stream *sum = is_joined ? checksum_stream_new() : NULL;
+    to.op = stamped(to.op, &source->info, 0, &meta);
+    struct mirror_result result = mirror_source_stage(source, &to, appends, sum, &stream);
+    if (is_joined) {
+        to.op = stamped(to.op, &source->info, checksum_stream_value(sum), &meta);
+        checksum_stream_free(sum);
     }
-    result = mirror_result_of(catena_put_stream_open(to->client, to->bucket, to->key.data,
-                                                     to->key.length, &to->op, &stream),
-                              "target");
-    if (result.outcome == MIRROR_DONE)
-        result = mirror_pump(source, source->size, stream, &checksum);
-    if (result.outcome == MIRROR_DONE) {
-        struct catena_op_options op = stamped(to->op, &source->info, checksum, &meta);
-        result = mirror_result_of(catena_put_stream_set_options(stream, &op), "target");
-    }
+    if (is_joined && result.outcome == MIRROR_DONE)
+        result = mirror_result_of(catena_put_stream_set_options(stream, &to.op), "target");
     if (result.outcome == MIRROR_DONE)
         return mirror_result_of(catena_put_stream_commit(stream, NULL), "target");
     catena_put_stream_abort(stream);
     return result;
+}
+
+struct mirror_result mirror_object_copy(struct mirror_source *source,
+                                        const struct mirror_destination *to)
+{
+    struct mirror_result result = mirror_source_open_stored(source, 0);
+    return result.outcome == MIRROR_DONE ? send_value(source, *to, false) : result;
 }
 
 /* ---- appended values ---- */
@@ -152,25 +145,28 @@ static bool is_stamped_prefix(const struct catena_info *source, const struct cat
            memcmp(found.data + DIGITS, wanted + DIGITS, STAMP_DIGITS - DIGITS) == 0;
 }
 
-/* The checksum of the target's bytes from `offset` on. */
-static struct mirror_result checksum_from(const struct mirror_destination *to,
-                                          const struct catena_info *there, uint64_t offset,
-                                          uint64_t *ret_checksum)
+/* Reads the next `size` bytes. */
+static enum catena_status read_checksum(const struct pool *pool, struct catena_get_stream *stream,
+                                        uint64_t size, uint64_t *ret_checksum)
 {
-    void *bytes = NULL;
-    size_t length = 0;
-    enum catena_status status =
-        catena_get_range(to->client, to->bucket, to->key.data, to->key.length, offset,
-                         there->size - offset, NULL, &bytes, &length, NULL);
-    *ret_checksum = checksum_bytes(slice_of(bytes, length));
-    free(bytes);
-    return mirror_result_of(status, "target");
+    struct checksum_stream *sum = checksum_stream_new();
+    enum catena_status status = CATENA_OK;
+    for (size_t length = 1; size > 0 && length > 0 && status == CATENA_OK; size -= length) {
+        const void *bytes = NULL;
+        length = 0;
+        status = pool_goes_on(pool) ? catena_get_stream_next(stream, size, &bytes, &length)
+                                    : CATENA_CANCELLED;
+        checksum_stream_update(sum, slice_of(bytes, length));
+    }
+    *ret_checksum = checksum_stream_value(sum);
+    checksum_stream_free(sum);
+    return status;
 }
 
 /* *ret_continues: the source begins with the bytes of `there`, and is open behind them.
  *
  * Before its first append an object has no append id, so then its old bytes are read and compared
- * with the copy's checksum. With a stamp, only the last ones are compared: a chain that was
+ * with the copy's. With a stamp, only the last ones are compared: a chain that was
  * restarted from a stale replica can continue the same append id with other bytes. */
 static struct mirror_result open_behind(struct mirror_source *source,
                                         const struct mirror_destination *to,
@@ -180,32 +176,27 @@ static struct mirror_result open_behind(struct mirror_source *source,
     uint64_t offset = is_stamped && there->size > OVERLAP_BYTES ? there->size - OVERLAP_BYTES : 0;
     uint64_t expected = there->checksum;
     uint64_t found = 0;
-    if (!is_stamped && has_parts(there))
+    if (!is_stamped && catena_info_is_appended(there))
         return mirror_plainly(MIRROR_DONE);
     struct mirror_result result = mirror_source_open_stored(source, offset);
     if (result.outcome != MIRROR_DONE || !has_grown(&source->info, there) ||
         is_stamped != is_stamped_prefix(&source->info, there))
         return result;
-    if (is_stamped)
-        result = checksum_from(to, there, offset, &expected);
+    if (is_stamped || has_parts(there)) {
+        struct catena_get_stream *copy = NULL;
+        enum catena_status status =
+            catena_get_stream_open(to->client, to->bucket, to->key.data, to->key.length, offset,
+                                   there->size - offset, NULL, &copy, NULL);
+        if (status == CATENA_OK)
+            status = read_checksum(source->pool, copy, there->size - offset, &expected);
+        result = mirror_result_of(status, "target");
+        catena_get_stream_close(copy);
+    }
     if (result.outcome == MIRROR_DONE)
-        result = mirror_pump(source, there->size - offset, NULL, &found);
+        result = mirror_result_of(
+            read_checksum(source->pool, source->stream, there->size - offset, &found), "source");
     *ret_continues = result.outcome == MIRROR_DONE && found == expected;
     return result;
-}
-
-static struct mirror_result append_rest(struct mirror_source *source,
-                                        const struct mirror_destination *to, uint64_t offset)
-{
-    uint8_t bytes[GW_META_BYTES_MAX];
-    struct gw_record_writer meta = {.out = bytes};
-    struct catena_put_stream *stream = NULL;
-    struct catena_op_options op = stamped(to->op, &source->info, 0, &meta);
-    enum catena_status status = catena_append_stream_open(to->client, to->bucket, to->key.data,
-                                                          to->key.length, &op, &stream);
-    source->size = source->info.size - offset;
-    return status == CATENA_OK ? mirror_send(source, source->size, stream, NULL)
-                               : mirror_result_of(status, "target");
 }
 
 struct mirror_result mirror_object_update(struct mirror_source *source,
@@ -216,8 +207,10 @@ struct mirror_result mirror_object_update(struct mirror_source *source,
     if (!has_grown(&source->info, there))
         return mirror_object_copy(source, to);
     struct mirror_result result = open_behind(source, to, there, &continues);
-    if (continues)
-        result = append_rest(source, to, there->size);
+    if (continues) {
+        source->size = source->info.size - there->size;
+        result = send_value(source, *to, true);
+    }
     /* A target refuses appends if it keeps versions, or if the copy has too many parts. */
     if (result.outcome != MIRROR_REFUSED && (continues || result.outcome != MIRROR_DONE))
         return result;

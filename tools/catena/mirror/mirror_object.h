@@ -9,7 +9,7 @@
 #ifndef CATENA_TOOLS_CATENA_MIRROR_OBJECT_H
 #define CATENA_TOOLS_CATENA_MIRROR_OBJECT_H
 
-#include "tools/catena/mirror/mirror_transfer.h"
+#include "tools/catena/mirror/mirror_source.h"
 
 /* Whether one is an up-to-date copy of the other. */
 bool mirror_object_is_same(const struct catena_info *a, const struct catena_info *b);

@@ -10,6 +10,7 @@
 #include "tools/catena/mirror/mirror_headers.h"
 #include "tools/catena/mirror/mirror_target.h"
 #include "tools/shared/escape.h"
+#include "tools/shared/s3_xml.h"
 
 /* A part is in memory: it is signed with its hash. Objects of more than 10,000 get larger ones. */
 enum { MIRROR_PART_BYTES = 8388608, MD5_TEXT_SIZE = 25 };
@@ -18,6 +19,7 @@ struct server {
     struct mirror_target target;
     struct cli *cli;
     struct s3_target s3;
+    struct s3_target service; /* the same server without a bucket */
     struct unseal unseal;
 };
 
@@ -164,6 +166,35 @@ static struct mirror_result begin_upload(struct link *link, const char *key,
     return not_s3();
 }
 
+/* S3 does not show whose an upload is, but the mirror alone writes its keys. Without the right to
+ * list uploads, those of a killed mirror stay. */
+static void abort_earlier_uploads(struct link *link, const char *key)
+{
+    struct text query = {0};
+    struct text found = {0};
+    struct slice rest = {0};
+    struct s3_xml_element upload;
+    text_append(&query, "prefix=");
+    gw_uri_encode(&query, slice_of_text(key), false);
+    text_append(&query, "&uploads=");
+    free(ask(link, (struct s3_request){.method = "GET", .query = query.data}).why);
+    char *page = cli_format("%s", text_cstr(&link->s3.answer.body));
+    (void)s3_xml_child(slice_of_text(page), "ListMultipartUploadsResult", &rest);
+    while (rest.length > 0 && s3_xml_take(&rest, &upload)) {
+        if (!s3_xml_text(upload.content, "Key", &found) || strcmp(text_cstr(&found), key) != 0 ||
+            !s3_xml_text(upload.content, "UploadId", &found) || found.length == 0)
+            continue;
+        text_clear(&query);
+        text_append(&query, "uploadId=");
+        gw_uri_encode(&query, slice_of(found.data, found.length), false);
+        free(ask(link, (struct s3_request){.method = "DELETE", .key = key, .query = query.data})
+                 .why);
+    }
+    free(page);
+    text_release(&found);
+    text_release(&query);
+}
+
 static struct mirror_result put_in_parts(struct link *link, const char *key,
                                          const struct mirror_headers *headers,
                                          struct mirror_source *source)
@@ -172,6 +203,7 @@ static struct mirror_result put_in_parts(struct link *link, const char *key,
     uint64_t left = source->size;
     uint64_t length = left / CATENA_PARTS_MAX < MIRROR_PART_BYTES ? MIRROR_PART_BYTES
                                                                   : left / CATENA_PARTS_MAX + 1;
+    abort_earlier_uploads(link, key);
     struct mirror_result result = begin_upload(link, key, headers);
     text_append(&parts, "<CompleteMultipartUpload>");
     for (unsigned number = 1; left > 0 && result.outcome == MIRROR_DONE; number++, left -= length) {
@@ -258,17 +290,18 @@ static struct mirror_result store(void *context, struct slice key, struct mirror
 static struct mirror_result remove_key(void *context, struct slice key,
                                        struct mirror_source *source)
 {
-    (void)source;
     struct link *link = context;
     bool exists = false;
     struct mirror_result result = look(link, key, &exists);
     if (result.outcome != MIRROR_DONE)
         return result;
-    if (exists && link->server->target.is_dry_run)
-        return mirror_plainly(MIRROR_DONE);
-    return exists
-               ? ask(link, (struct s3_request){.method = "DELETE", .key = (const char *)key.data})
-               : mirror_plainly(MIRROR_SAME);
+    if (!exists)
+        return mirror_plainly(MIRROR_SAME);
+    if (!source->may_delete(source, (struct catena_version){0}, false))
+        return mirror_plainly(MIRROR_HELD);
+    return link->server->target.is_dry_run
+               ? mirror_plainly(MIRROR_DONE)
+               : ask(link, (struct s3_request){.method = "DELETE", .key = (const char *)key.data});
 }
 
 static struct mirror_result list(void *context, struct mirror_page *page)
@@ -298,6 +331,28 @@ static struct mirror_result list(void *context, struct mirror_page *page)
     }
     page->is_last = listing->is_done;
     return result;
+}
+
+/* By the CreationDate of ListBuckets, which the key may have no right to. */
+static uint64_t identify(void *context)
+{
+    const struct server *server = ((struct link *)context)->server;
+    struct s3 s3;
+    struct s3_xml_element bucket;
+    struct slice rest = {0};
+    struct slice field;
+    uint64_t identity = 0;
+    s3_init(&s3, &server->service, NULL);
+    if (s3_call(&s3, &(struct s3_request){.method = "GET"}) == HTTP_ANSWERED &&
+        s3_xml_child(slice_of_text(text_cstr(&s3.answer.body)), "ListAllMyBucketsResult", &field))
+        (void)s3_xml_child(field, "Buckets", &rest);
+    while (rest.length > 0 && s3_xml_take(&rest, &bucket))
+        if (s3_xml_child(bucket.content, "Name", &field) &&
+            slice_equal(field, slice_of_text(server->s3.bucket)) &&
+            s3_xml_child(bucket.content, "CreationDate", &field))
+            identity = checksum_bytes(field);
+    s3_release(&s3);
+    return identity;
 }
 
 /* No address tells whose gateway it is. An upload that is begun there and shows here does, and
@@ -345,6 +400,7 @@ static void server_free(struct mirror_target *target)
 {
     struct server *server = CONTAINER_OF(target, struct server, target);
     s3_target_release(&server->s3);
+    s3_target_release(&server->service);
     free(target->place);
     free(server);
 }
@@ -354,8 +410,11 @@ static enum cli_exit configure(struct server *server, struct cli *cli)
     enum cli_exit exit = s3_options_target(cli, cli_value(cli, "endpoint"),
                                            server->target.name->bucket, &server->s3);
     if (exit == CLI_OK)
+        exit = s3_options_target(cli, cli_value(cli, "endpoint"), "", &server->service);
+    if (exit == CLI_OK)
         exit = unseal_init(cli, cli_value(cli, "key-file"), NULL, &server->unseal);
-    server->s3.fails_fast = true; /* the workers report an outage, and wait for its end */
+    /* The workers report an outage, and wait for its end. */
+    server->s3.fails_fast = server->service.fails_fast = true;
     server->target.place = cli_format("%s", server->s3.host);
     return exit;
 }
@@ -372,6 +431,8 @@ enum cli_exit mirror_s3_new(struct cli *cli, const struct name *name,
         .list = list,
         .store = store,
         .remove = remove_key,
+        .identify = identify,
+        .identify_every_ms = 60000,
         .is_source = is_source,
         .free = server_free,
     };

@@ -2,7 +2,6 @@
 
 #include <inttypes.h>
 
-#include "base/hash.h"
 #include "tools/catena/common/versions.h"
 
 struct mirror_result mirror_refusal(const char *why)
@@ -14,7 +13,8 @@ struct mirror_result mirror_result_of(enum catena_status status, const char *sid
 {
     if (status == CATENA_OK)
         return mirror_plainly(MIRROR_DONE);
-    if (status == CATENA_NO_KEY || status == CATENA_CONDITION_FAILED || status == CATENA_NO_UPLOAD)
+    if (status == CATENA_NO_KEY || status == CATENA_CONDITION_FAILED ||
+        status == CATENA_NO_UPLOAD || status == CATENA_CANCELLED)
         return mirror_plainly(MIRROR_RACED);
     enum cli_exit exit = cli_exit_of(status);
     bool may_pass = cli_is_outage(status) || exit == CLI_NO_SPACE;
@@ -73,7 +73,8 @@ static struct mirror_result advance(struct mirror_source *source)
 
 struct mirror_result mirror_source_read(struct mirror_source *source, uint8_t *bytes, size_t length)
 {
-    struct mirror_result result = mirror_plainly(*source->is_stopping ? MIRROR_RACED : MIRROR_DONE);
+    struct mirror_result result =
+        mirror_plainly(pool_goes_on(source->pool) ? MIRROR_DONE : MIRROR_RACED);
     while (length > 0 && result.outcome == MIRROR_DONE) {
         size_t taken = source->ready.length < length ? source->ready.length : length;
         if (taken == 0) {
@@ -85,6 +86,36 @@ struct mirror_result mirror_source_read(struct mirror_source *source, uint8_t *b
         source->ready = slice_of(source->ready.data + taken, source->ready.length - taken);
     }
     return result;
+}
+
+struct passage {
+    const struct pool *pool;
+    struct checksum_stream *sum;
+};
+
+static bool see_bytes(void *context, const void *bytes, size_t length)
+{
+    const struct passage *passage = context;
+    if (passage->sum != NULL)
+        checksum_stream_update(passage->sum, slice_of(bytes, length));
+    return pool_goes_on(passage->pool);
+}
+
+struct mirror_result mirror_source_stage(struct mirror_source *source,
+                                         const struct mirror_destination *to, bool appends,
+                                         struct checksum_stream *sum,
+                                         struct catena_put_stream **ret_stream)
+{
+    const struct catena_key key = {to->bucket, to->key.data, to->key.length};
+    struct catena_stage_source from = {.struct_size = sizeof from,
+                                       .stream = source->stream,
+                                       .info = &source->info,
+                                       .progress = see_bytes,
+                                       .context = &(struct passage){source->pool, sum},
+                                       .appends = appends,
+                                       .label = "catena mirror"};
+    enum catena_status status = catena_stage(to->client, &from, &key, &to->op, ret_stream);
+    return mirror_result_of(status, from.has_failed ? "source" : "target");
 }
 
 void mirror_source_release(struct mirror_source *source)

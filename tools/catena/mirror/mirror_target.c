@@ -24,10 +24,16 @@ struct mirror_result mirror_find_bucket(struct catena_client *client, const char
     return mirror_result_of(status, side);
 }
 
+size_t mirror_slot_of(struct slice key)
+{
+    return checksum_bytes(key) % MIRROR_SLOTS;
+}
+
 void mirror_page_add(struct mirror_page *page, struct slice key)
 {
     if (page->count % PAGE_ITEMS == 0)
         page->keys = cli_realloc(page->keys, (page->count + PAGE_ITEMS) * sizeof *page->keys);
+    page->entries++;
     text_init(&page->keys[page->count]);
     text_append_bytes(&page->keys[page->count++], key);
 }
@@ -54,11 +60,17 @@ void mirror_page_start(const struct mirror_page *page, const struct name *name, 
         text_append_bytes(out, page->after);
 }
 
-static void add_listed(struct mirror_page *page, const struct name *name, struct slice key)
+static void add_listed(struct mirror_page *page, const struct name *name, struct slice key,
+                       struct catena_version version)
 {
-    if (slice_equal(key, slice_of(page->next.data, page->next.length)))
+    struct slice rest = slice_of(key.data + name->key_length, key.length - name->key_length);
+    if (slice_equal(key, slice_of(page->next.data, page->next.length))) {
+        page->entries++;
         return;
-    mirror_page_add(page, slice_of(key.data + name->key_length, key.length - name->key_length));
+    }
+    mirror_page_add(page, rest);
+    if (page->sums != NULL)
+        page->sums[mirror_slot_of(rest)] += hash_bytes(key, version.epoch << 40 ^ version.lsn);
     text_clear(&page->next);
     text_append_bytes(&page->next, key);
 }
@@ -76,7 +88,8 @@ static enum catena_status list_with_deleted(struct mirror_page *page, struct cat
     if (status != CATENA_OK)
         return status;
     for (size_t i = 0; i < list.count; i++)
-        add_listed(page, name, slice_of(list.items[i].key, list.items[i].key_length));
+        add_listed(page, name, slice_of(list.items[i].key, list.items[i].key_length),
+                   list.items[i].version);
     page->is_last = !list.truncated;
     catena_versions_release(&list);
     return CATENA_OK;
@@ -96,7 +109,8 @@ enum catena_status mirror_page_list(struct mirror_page *page, struct catena_clie
     if (status != CATENA_OK)
         return status;
     for (size_t i = 0; i < list.count; i++)
-        add_listed(page, name, slice_of(list.items[i].key, list.items[i].key_length));
+        add_listed(page, name, slice_of(list.items[i].key, list.items[i].key_length),
+                   list.items[i].version);
     page->is_last = !list.truncated;
     catena_list_release(&list);
     return CATENA_OK;

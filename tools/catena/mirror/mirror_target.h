@@ -3,7 +3,7 @@
 #define CATENA_TOOLS_CATENA_MIRROR_TARGET_H
 
 #include "base/text.h"
-#include "tools/catena/mirror/mirror_history.h"
+#include "tools/catena/mirror/mirror_origin.h"
 #include "tools/catena/mirror/mirror_source.h"
 #include "tools/shared/s3_listing.h"
 
@@ -21,7 +21,14 @@ struct mirror_page {
     struct s3_listing listing; /* the same, for S3 */
     bool is_last;
     bool with_deleted; /* also keys that have only older versions or delete markers */
+    uint64_t entries;  /* of all pages so far: objects, or versions and delete markers */
+    /* NULL, or MIRROR_SLOTS sums. Each key of a cluster adds a hash of its newest version to its
+     * slot, so two listings can be compared without keeping their keys. */
+    uint64_t *sums;
 };
+enum { MIRROR_SLOTS = 1 << 20 };
+/* key: without the prefix. */
+size_t mirror_slot_of(struct slice key);
 void mirror_page_add(struct mirror_page *page, struct slice key);
 /* Drops the keys. */
 void mirror_page_clear(struct mirror_page *page);
@@ -48,6 +55,9 @@ struct mirror_target {
     /* With --versions it replaces those two, and reports its own events; otherwise it is NULL. */
     struct mirror_result (*sync_versions)(void *link, struct slice key,
                                           struct mirror_source *source);
+    /* Differs for a bucket that was created again; 0: unknown. */
+    uint64_t (*identify)(void *link);
+    uint32_t identify_every_ms;
     /* Is its bucket the one of that name in the source's cluster? */
     struct mirror_result (*is_source)(void *link, bool *ret_is);
     void (*free)(struct mirror_target *target);
@@ -55,7 +65,7 @@ struct mirror_target {
 
 /* From the command's options; they print the error. */
 enum cli_exit mirror_cluster_new(struct cli *cli, const struct name *from, const struct name *name,
-                                 const struct mirror_rules *rules,
+                                 const struct history_rules *rules,
                                  struct mirror_target **ret_target);
 enum cli_exit mirror_s3_new(struct cli *cli, const struct name *name,
                             struct mirror_target **ret_target);

@@ -9,18 +9,19 @@ enum { FIRST_LIMIT = 8, LIMIT_GROWTH = 8 };
 
 struct side {
     struct catena_versions listed;
-    struct mirror_history history;
+    struct history history;
 };
 
 struct sync {
     const struct mirror_sites *sites;
-    struct mirror_rules rules;
+    struct history_rules rules;
     struct mirror_source *source;
     const struct mirror_destination *to;
     struct side here;
     struct side there;
     bool has_changed;
     bool has_copied;
+    bool is_held; /* a deletion waits for the barrier, and so do those after it */
 };
 
 /* ---- listing ---- */
@@ -34,7 +35,7 @@ static void side_release(struct side *side)
 static enum catena_status list_side(struct side *side, struct catena_client *client,
                                     const char *bucket, struct slice key, uint32_t limit)
 {
-    struct mirror_history *history = &side->history;
+    struct history *history = &side->history;
     side_release(side);
     enum catena_status status =
         catena_key_versions(client, bucket, key.data, key.length, limit, false, &side->listed);
@@ -42,8 +43,8 @@ static enum catena_status list_side(struct side *side, struct catena_client *cli
     history->versions = cli_alloc(history->count * sizeof *history->versions);
     for (size_t i = 0; i < history->count; i++) {
         const struct catena_version_item *item = &side->listed.items[i];
-        history->versions[i] =
-            mirror_version_of(item, catena_version_source_id(item), history->site);
+        mirror_version_init(&history->versions[i], item, catena_version_source_id(item),
+                            history->site);
     }
     return status;
 }
@@ -61,8 +62,8 @@ static struct mirror_result list_both(struct sync *sync)
         status = list_side(&sync->here, source->client, source->bucket, source->key, limit);
         if (status != CATENA_OK)
             return mirror_result_of(status, "source");
-        mirror_history_match(&sync->here.history, &sync->there.history);
-        if (mirror_history_trim(&sync->here.history, &sync->there.history, source->changed) ||
+        (void)history_match(&sync->here.history, &sync->there.history);
+        if (history_trim(&sync->here.history, &sync->there.history, source->changed) ||
             (!sync->here.listed.truncated && !sync->there.listed.truncated))
             return mirror_plainly(MIRROR_DONE);
     }
@@ -88,7 +89,7 @@ static struct mirror_result in_version(struct mirror_result result, struct caten
 
 /* The copy of a null version gets an id too, so that it never replaces anything. */
 static struct mirror_result write_copy(const struct sync *sync,
-                                       const struct mirror_version *version,
+                                       const struct history_version *version,
                                        struct catena_version after, struct catena_info *ret_info)
 {
     char source_id[MIRROR_SOURCE_ID_SIZE];
@@ -115,9 +116,19 @@ static struct mirror_result write_copy(const struct sync *sync,
     struct catena_protection protection = catena_info_protection(&source->info);
     if (protection.legal_hold || protection.mode != CATENA_RETENTION_NONE)
         op.protection = &protection;
-    op.meta = source->info.meta;
-    op.meta_length = source->info.meta_length;
-    return mirror_transfer(source, to, &op, ret_info);
+    struct catena_put_stream *stream = NULL;
+    result = mirror_source_stage(source,
+                                 &(struct mirror_destination){to->client, to->bucket, to->key, op},
+                                 false, NULL, &stream);
+    return result.outcome == MIRROR_DONE
+               ? mirror_result_of(catena_put_stream_commit(stream, ret_info), "target")
+               : result;
+}
+
+static bool may_delete(struct sync *sync, struct catena_version id, bool is_marker)
+{
+    sync->is_held = !sync->source->may_delete(sync->source, id, is_marker) || sync->is_held;
+    return !sync->is_held;
 }
 
 static struct mirror_result copy_versions(struct sync *sync)
@@ -125,15 +136,22 @@ static struct mirror_result copy_versions(struct sync *sync)
     const struct catena_versions *there = &sync->there.listed;
     struct catena_version newest =
         there->count > 0 ? there->items[0].place : (struct catena_version){0};
+    /* The markers on top would hide a value that the target has shown so far. */
+    size_t markers = 0;
+    while (markers < sync->here.history.count && sync->here.listed.items[markers].is_marker)
+        markers++;
+    bool shows_value = there->count > 0 && !there->items[0].is_marker;
+    sync->source->is_absent = markers > 0 || sync->here.history.count == 0;
     for (size_t i = sync->here.history.count; i-- > 0;) {
-        const struct mirror_version *version = &sync->here.history.versions[i];
+        const struct history_version *version = &sync->here.history.versions[i];
         struct mirror_event event = {.kind = MIRROR_EVENT_COPIED,
                                      .id = version->item->id,
                                      .bytes = version->item->size,
                                      .is_marker = version->item->is_marker};
-        if (version->action != MIRROR_ACTION_COPY)
+        if (version->action != HISTORY_COPY ||
+            (i < markers && shows_value && !may_delete(sync, event.id, true)))
             continue;
-        if (*sync->source->is_stopping)
+        if (!pool_goes_on(sync->source->pool))
             return mirror_plainly(MIRROR_RACED);
         if (!sync->sites->is_dry_run) {
             struct catena_info info = {0};
@@ -156,7 +174,7 @@ static bool was_amended(const struct catena_version_item *item)
 }
 
 /* In a failback, a change that only the target has made is one that it never sent, and stays. */
-static bool may_differ(const struct sync *sync, const struct mirror_version *copy)
+static bool may_differ(const struct sync *sync, const struct history_version *copy)
 {
     return copy->match != NULL &&
            !versions_before(copy->match->item->place, sync->source->changed) &&
@@ -169,10 +187,10 @@ static struct mirror_result amend_versions(struct sync *sync)
 {
     const struct mirror_amend_options options = {sync->sites->is_dry_run, sync->rules.is_failback};
     for (size_t i = 0; i < sync->there.history.count; i++) {
-        const struct mirror_version *copy = &sync->there.history.versions[i];
+        const struct history_version *copy = &sync->there.history.versions[i];
         if (!may_differ(sync, copy))
             continue;
-        if (*sync->source->is_stopping)
+        if (!pool_goes_on(sync->source->pool))
             return mirror_plainly(MIRROR_RACED);
         struct mirror_result result = mirror_amend(sync->source, *sync->to, copy, options);
         if (result.outcome == MIRROR_SAME)
@@ -195,9 +213,10 @@ static struct mirror_result remove_versions(struct sync *sync)
         const struct catena_version_item *item = sync->there.history.versions[i].item;
         struct catena_op_options op = to->op;
         enum catena_status status = CATENA_OK;
-        if (sync->there.history.versions[i].action != MIRROR_ACTION_REMOVE)
+        if (sync->there.history.versions[i].action != HISTORY_REMOVE ||
+            !may_delete(sync, item->id, false))
             continue;
-        if (*sync->source->is_stopping)
+        if (!pool_goes_on(sync->source->pool))
             return mirror_plainly(MIRROR_RACED);
         op.id = item->id;
         op.condition = CATENA_IF_VERSION;
@@ -218,22 +237,23 @@ static void report_differences(const struct sync *sync)
 {
     bool is_current = !sync->has_copied;
     for (size_t i = 0; i < sync->there.history.count; i++) {
-        const struct mirror_version *version = &sync->there.history.versions[i];
+        const struct history_version *version = &sync->there.history.versions[i];
         /* An earlier failback copied it, and the source has removed it since. */
-        bool is_left_over = sync->rules.is_failback && version->match == NULL &&
-                            version->action == MIRROR_ACTION_NONE;
-        if (version->action == MIRROR_ACTION_KEEP || is_left_over)
+        bool is_left_over =
+            sync->rules.is_failback && version->match == NULL && version->action == HISTORY_NONE;
+        if (version->action == HISTORY_KEEP || is_left_over)
             report(sync, (struct mirror_event){.kind = is_current ? MIRROR_EVENT_UNSENT
                                                                   : MIRROR_EVENT_HIDDEN,
                                                .target_id = version->item->id,
+                                               .mtime_ms = version->item->mtime_ms,
                                                .bytes = version->item->size,
                                                .is_marker = version->item->is_marker});
-        else if (version->action == MIRROR_ACTION_NONE)
+        else if (version->action == HISTORY_NONE)
             is_current = false;
     }
     for (size_t i = 0; i < sync->here.history.count; i++) {
-        const struct mirror_version *version = &sync->here.history.versions[i];
-        if (version->action == MIRROR_ACTION_SKIP &&
+        const struct history_version *version = &sync->here.history.versions[i];
+        if (version->action == HISTORY_SKIP &&
             !versions_before(version->item->place, sync->source->changed))
             report(sync, (struct mirror_event){.kind = MIRROR_EVENT_SKIPPED,
                                                .id = version->item->id,
@@ -249,8 +269,8 @@ static struct mirror_result plan_and_copy(struct sync *sync)
     struct mirror_result result = list_both(sync);
     if (result.outcome != MIRROR_DONE)
         return result;
-    const struct mirror_version *unsent =
-        mirror_history_plan(&sync->here.history, &sync->there.history, &sync->rules);
+    const struct history_version *unsent =
+        history_plan(&sync->here.history, &sync->there.history, &sync->rules);
     if (unsent == NULL)
         return copy_versions(sync);
     return in_version(
@@ -274,6 +294,7 @@ static struct mirror_result cover_locked_version(struct sync *sync, struct mirro
 static struct mirror_result run(struct sync *sync)
 {
     struct mirror_result result = plan_and_copy(sync);
+    sync->source->is_copied = result.outcome == MIRROR_DONE;
     if (result.outcome == MIRROR_DONE)
         result = amend_versions(sync);
     if (result.outcome != MIRROR_DONE)
@@ -283,6 +304,8 @@ static struct mirror_result run(struct sync *sync)
         return cover_locked_version(sync, result);
     if (result.outcome != MIRROR_DONE)
         return result;
+    if (sync->is_held)
+        return mirror_plainly(MIRROR_HELD);
     report_differences(sync);
     return mirror_plainly(sync->has_changed ? MIRROR_DONE : MIRROR_SAME);
 }

@@ -1,18 +1,18 @@
 /* Mirrors all versions of a key to a cluster: lists both sides, and carries out the plan of
- * mirror_history.h. All progress is in the target, so it can be interrupted anywhere. Any thread.
+ * history.h. All progress is in the target, so it can be interrupted anywhere. Any thread.
  */
 #ifndef CATENA_TOOLS_CATENA_MIRROR_VERSIONS_H
 #define CATENA_TOOLS_CATENA_MIRROR_VERSIONS_H
 
-#include "tools/catena/mirror/mirror_history.h"
-#include "tools/catena/mirror/mirror_transfer.h"
+#include "tools/catena/mirror/mirror_origin.h"
+#include "tools/catena/mirror/mirror_source.h"
 
 struct mirror_sites {
     char source[CATENA_CLUSTER_TEXT_SIZE];
     char target[CATENA_CLUSTER_TEXT_SIZE];
     uint64_t source_created_ms; /* of the two buckets */
     uint64_t target_created_ms;
-    struct mirror_rules rules;
+    struct history_rules rules;
     bool is_dry_run;
 };
 

@@ -1,81 +1,72 @@
 #include "tools/catena/mirror/mirror_workers.h"
 
-#include <poll.h>
-#include <pthread.h>
 #include <stdlib.h>
 
-#include "base/contract.h"
 #include "base/system/clock.h"
-#include "tools/catena/mirror/mirror_queue.h"
-#include "tools/shared/json.h"
 #include "tools/shared/sealed_meta.h"
 
-enum { BACKOFF_MIN_MS = 100, BACKOFF_MAX_MS = 5000, REMARK_EVERY_US = 60000000 };
+enum { REMARK_EVERY_US = 60000000 };
 
-const char *const mirror_event_names[MIRROR_EVENT_KINDS] = {
-    [MIRROR_EVENT_COPIED] = "copied",   [MIRROR_EVENT_REMOVED] = "removed",
-    [MIRROR_EVENT_SAVED] = "saved",     [MIRROR_EVENT_UPDATED] = "updated",
-    [MIRROR_EVENT_SKIPPED] = "skipped", [MIRROR_EVENT_UNSENT] = "unsent",
-    [MIRROR_EVENT_HIDDEN] = "hidden",
+/* What the pool has for each thread. */
+struct worker {
+    struct mirror_target *target;
+    void *link;
 };
 
-/* What became of one key, for the main thread to print. */
-struct deed {
-    struct list_node node;
-    struct text key; /* of the source */
-    struct mirror_result result;
-    bool is_removal;
-    bool is_event; /* then it has no result */
+/* The bytes of its key follow it. */
+struct line {
+    struct mirror_review *review;
     struct mirror_event event;
+    size_t key_length;
 };
 
-struct mirror_workers {
-    const struct mirror_plan *plan;
-    pthread_t *threads;
-    unsigned count;
-    uint64_t remark_due_us; /* an outage is not told for each key */
-    atomic_bool is_stopping;
-    pthread_mutex_t mutex; /* guards what follows */
-    pthread_cond_t has_work;
-    struct mirror_queue queue;
-    struct mirror_tally tally;
-    struct list_node deeds;
-};
+/* ---- a key ---- */
 
-bool mirror_has_patience(const struct mirror_plan *plan, uint64_t since_us)
+static void print_line(const struct cli *cli, void *report)
 {
-    uint64_t timeout_ms =
-        plan->cli->timeout_ms != 0 ? plan->cli->timeout_ms : CLI_TIMEOUT_DEFAULT_MS;
-    return !plan->is_once || clock_monotonic_us() - since_us < timeout_ms * 1000;
-}
-
-/* ---- a worker ---- */
-
-static struct slice join(struct text *out, const struct name *directory, struct slice rest)
-{
-    text_append(out, "%s", directory->key);
-    text_append_bytes(out, rest);
-    return slice_of(text_cstr(out), out->length);
+    struct line *line = report;
+    mirror_report_event(cli, line->review, slice_of(line + 1, line->key_length), &line->event);
+    free(line);
 }
 
 static void report(const struct mirror_source *source, struct mirror_event event)
 {
-    struct mirror_workers *workers = source->report_context;
-    struct deed *deed = cli_alloc(sizeof *deed);
-    *deed = (struct deed){.is_event = true, .event = event};
-    text_append_bytes(&deed->key, source->key);
-    (void)pthread_mutex_lock(&workers->mutex);
-    list_append(&workers->deeds, &deed->node);
+    struct mirror_workers *workers = source->context;
+    struct line *line = cli_alloc(sizeof *line + source->key.length);
+    *line = (struct line){&workers->review, event, source->key.length};
+    memcpy(line + 1, source->key.data, source->key.length);
+    pool_report(&workers->pool, print_line, line);
+    mirror_workers_lock(workers);
     workers->tally.events[event.kind]++;
     if (event.kind == MIRROR_EVENT_COPIED)
         workers->tally.bytes += event.bytes;
-    (void)pthread_mutex_unlock(&workers->mutex);
+    mirror_workers_unlock(workers);
 }
 
-static struct mirror_result reconcile(const struct mirror_plan *plan, void *link,
-                                      struct mirror_source *source, struct slice to,
-                                      bool *ret_is_removal)
+static struct slice without_prefix(const struct mirror_plan *plan, struct slice key)
 {
+    return slice_of(key.data + plan->from->key_length, key.length - plan->from->key_length);
+}
+
+/* A dry run holds nothing back: it would list the key's copies again at the release. */
+static bool may_delete(const struct mirror_source *source, struct catena_version id, bool is_marker)
+{
+    struct mirror_workers *workers = source->context;
+    const struct mirror_deletion deletion = {without_prefix(workers->plan, source->key), id,
+                                             is_marker, source->changed};
+    if (workers->plan->target->is_dry_run)
+        return true;
+    mirror_workers_lock(workers);
+    bool passes = mirror_barrier_passes(&workers->barrier, deletion);
+    mirror_workers_unlock(workers);
+    return passes;
+}
+
+static struct mirror_result reconcile(struct mirror_workers *workers, struct mirror_source *source,
+                                      struct slice to)
+{
+    const struct mirror_plan *plan = workers->plan;
+    void *link = ((struct worker *)pool_local())->link;
     /* Under another prefix, a key of one side may be too long for the other, or empty. */
     const char *problem = name_key_problem((const char *)to.data, to.length);
     if (name_key_problem((const char *)source->key.data, source->key.length) != NULL)
@@ -84,12 +75,15 @@ static struct mirror_result reconcile(const struct mirror_plan *plan, void *link
         return plan->target->sync_versions(link, to, source);
     enum catena_status status = catena_stat(plan->cli->client, source->bucket, source->key.data,
                                             source->key.length, NULL, &source->info);
-    *ret_is_removal = status == CATENA_NO_KEY;
+    source->is_absent = source->is_copied = status == CATENA_NO_KEY;
     if (status == CATENA_NO_KEY)
         return plan->deletes && problem == NULL ? plan->target->remove(link, to, source)
                                                 : mirror_plainly(MIRROR_SAME);
     if (status != CATENA_OK)
         return mirror_result_of(status, "source");
+    mirror_workers_lock(workers);
+    mirror_barrier_forget(&workers->barrier, without_prefix(plan, source->key));
+    mirror_workers_unlock(workers);
     if (problem == NULL)
         return plan->target->store(link, to, source);
     uint64_t size = source->info.size;
@@ -98,240 +92,190 @@ static struct mirror_result reconcile(const struct mirror_plan *plan, void *link
     return is_mere_mark ? mirror_plainly(MIRROR_SAME) : mirror_refusal(problem);
 }
 
-static struct deed *do_job(struct mirror_workers *workers, void *link, const struct mirror_job *job)
+/* An error also if the key is tried again, for --quiet must not hide that the copy falls behind. */
+static void complain(struct mirror_workers *workers, const struct mirror_source *source,
+                     struct mirror_result result, bool is_final)
 {
-    struct slice key = job->key;
+    struct text key = {0};
+    text_append_escaped(&key, source->key);
+    pool_say(&workers->pool, result.exit,
+             cli_format("%s%s/%s%s: %s", is_final ? "cannot mirror " : "", source->bucket,
+                        text_cstr(&key), is_final ? "" : " will be tried again", result.why));
+    text_release(&key);
+}
+
+/* Pauses with the job in hand: else one key that fails would put all workers to sleep in turn.
+ * False: the outage has lasted too long. */
+static bool waits_out(struct mirror_workers *workers, const struct mirror_source *source,
+                      struct mirror_result result)
+{
+    uint64_t now_us = clock_monotonic_us();
+    mirror_workers_lock(workers);
+    if (workers->failing_since_us == 0)
+        workers->failing_since_us = now_us;
+    struct pool_retry retry = {.since_us = workers->failing_since_us};
+    if (now_us >= workers->remark_due_us) {
+        workers->remark_due_us = now_us + REMARK_EVERY_US;
+        complain(workers, source, result, false);
+    }
+    mirror_workers_unlock(workers);
+    return pool_retry(&workers->pool, &retry, true) || !pool_goes_on(&workers->pool);
+}
+
+/* Under the mutex, so that nobody sees the mark reached and the failure not yet counted. */
+static void settle(struct mirror_workers *workers, struct mirror_job *job,
+                   const struct mirror_source *source, struct mirror_result result,
+                   bool is_hopeless)
+{
+    struct mirror_tally *tally = &workers->tally;
+    enum mirror_failure failure = MIRROR_FAILURE_NONE;
+    if (is_hopeless && !tally->is_over) {
+        complain(workers, source, result, true);
+        tally->exit = result.exit;
+        tally->is_over = true;
+        pool_stop(&workers->pool);
+    }
+    /* The key stays undone, so the position that is saved stays good. */
+    if (is_hopeless || result.outcome == MIRROR_RACED || result.outcome == MIRROR_LATER) {
+        mirror_queue_retry(&workers->queue, job);
+        return;
+    }
+    if (result.outcome == MIRROR_REFUSED) {
+        complain(workers, source, result, true);
+        failure = source->is_copied ? MIRROR_FAILURE_OTHER : MIRROR_FAILURE_COPY;
+        if (tally->failed++ == 0)
+            tally->exit = result.exit;
+    }
+    bool has_versions = workers->plan->target->sync_versions != NULL;
+    tally->same += result.outcome == MIRROR_SAME && (has_versions || !source->is_absent);
+    tally->absent += source->is_absent;
+    workers->failing_since_us = 0;
+    mirror_queue_finish(&workers->queue, job, failure);
+}
+
+static struct slice join(struct text *out, const struct name *directory, struct slice rest)
+{
+    text_append(out, "%s", directory->key);
+    text_append_bytes(out, rest);
+    return slice_of(text_cstr(out), out->length);
+}
+
+/* The key that has waited longest. */
+static void work(void *task)
+{
+    struct mirror_workers *workers = task;
     const struct mirror_plan *plan = workers->plan;
+    if (!pool_goes_on(&workers->pool))
+        return;
+    mirror_workers_lock(workers);
+    struct mirror_job *job = mirror_queue_take(&workers->queue);
+    workers->tasks--;
+    mirror_workers_unlock(workers);
+    struct text from = {0};
     struct text to = {0};
-    struct deed *deed = cli_alloc(sizeof *deed);
-    *deed = (struct deed){0};
     struct mirror_source source = {
         .cli = plan->cli,
         .client = plan->cli->client,
         .bucket = plan->from->bucket,
-        .key = join(&deed->key, plan->from, key),
+        .key = join(&from, plan->from, job->key),
         .changed = job->changed,
         .report = report,
-        .report_context = workers,
-        .is_stopping = &workers->is_stopping,
+        .may_delete = may_delete,
+        .context = workers,
+        .pool = &workers->pool,
     };
-    deed->result =
-        reconcile(plan, link, &source, join(&to, plan->target->name, key), &deed->is_removal);
-    if (deed->result.outcome == MIRROR_DONE && plan->target->sync_versions == NULL)
-        report(&source, (struct mirror_event){.kind = deed->is_removal ? MIRROR_EVENT_REMOVED
+    struct mirror_result result =
+        reconcile(workers, &source, join(&to, plan->target->name, job->key));
+    if (result.outcome == MIRROR_DONE && plan->target->sync_versions == NULL)
+        report(&source, (struct mirror_event){.kind = source.is_absent ? MIRROR_EVENT_REMOVED
                                                                        : MIRROR_EVENT_COPIED,
                                               .bytes = source.size});
     mirror_source_release(&source);
+    bool is_hopeless = result.exit == CLI_NOT_FOUND || result.exit == CLI_FENCED ||
+                       (result.outcome == MIRROR_LATER && !waits_out(workers, &source, result));
+    mirror_workers_lock(workers);
+    settle(workers, job, &source, result, is_hopeless);
+    mirror_workers_unlock(workers);
+    free(result.why);
+    text_release(&from);
     text_release(&to);
-    return deed;
 }
 
-/* Under the mutex, so that nobody sees the mark reached and the failure not yet counted. */
-static void settle(struct mirror_workers *workers, struct mirror_job *job, struct deed *deed)
-{
-    struct mirror_tally *tally = &workers->tally;
-    struct mirror_result *result = &deed->result;
-    list_append(&workers->deeds, &deed->node);
-    switch (result->outcome) {
-    case MIRROR_DONE:
-        break;
-    case MIRROR_SAME:
-        tally->same += !deed->is_removal;
-        break;
-    case MIRROR_RACED:
-    case MIRROR_LATER:
-        mirror_queue_retry(&workers->queue, job);
-        return;
-    case MIRROR_REFUSED:
-        if (tally->failed++ == 0)
-            tally->exit = result->exit;
-        break;
-    }
-    mirror_queue_finish(&workers->queue, job);
-}
+/* ---- the pool ---- */
 
-/* The key stays undone, so the position that is saved stays good. */
-static void give_up(struct mirror_workers *workers, struct mirror_job *job, struct deed *deed)
+void mirror_workers_lock(struct mirror_workers *workers)
 {
-    deed->result.outcome = workers->tally.is_over ? MIRROR_RACED : MIRROR_REFUSED; /* told once */
-    workers->tally.exit = deed->result.exit;
-    workers->tally.is_over = true;
-    workers->is_stopping = true;
-    list_append(&workers->deeds, &deed->node);
-    mirror_queue_retry(&workers->queue, job);
-}
-
-/* In proportion to the trouble: a blink costs little, and a server that is down is not hammered. */
-static void back_off(struct mirror_workers *workers, uint64_t since_us)
-{
-    uint64_t wanted_ms = (clock_monotonic_us() - since_us) / 2000;
-    for (unsigned ms = 0; ms <= wanted_ms && ms < BACKOFF_MAX_MS && !workers->is_stopping;
-         ms += BACKOFF_MIN_MS)
-        (void)poll(NULL, 0, BACKOFF_MIN_MS);
-}
-
-static void *work(void *context)
-{
-    struct mirror_workers *workers = context;
-    struct mirror_target *target = workers->plan->target;
-    void *link = target->link_open(target);
-    uint64_t since_us = 0; /* all that this worker has begun since then has failed */
     (void)pthread_mutex_lock(&workers->mutex);
-    while (!workers->is_stopping) {
-        struct mirror_job *job = mirror_queue_take(&workers->queue);
-        if (job == NULL) {
-            since_us = 0;
-            (void)pthread_cond_wait(&workers->has_work, &workers->mutex);
-            continue;
-        }
-        (void)pthread_mutex_unlock(&workers->mutex);
-        struct deed *deed = do_job(workers, link, job);
-        enum cli_exit exit = deed->result.exit;
-        if (deed->result.outcome != MIRROR_LATER)
-            since_us = 0;
-        else if (since_us == 0)
-            since_us = clock_monotonic_us();
-        bool is_hopeless = exit == CLI_NOT_FOUND || exit == CLI_FENCED ||
-                           (since_us != 0 && !mirror_has_patience(workers->plan, since_us));
-        /* With the job in hand: else one key that fails would put all workers to sleep in turn. */
-        if (since_us != 0 && !is_hopeless)
-            back_off(workers, since_us);
-        (void)pthread_mutex_lock(&workers->mutex);
-        (is_hopeless ? give_up : settle)(workers, job, deed);
-    }
+}
+
+void mirror_workers_unlock(struct mirror_workers *workers)
+{
+    size_t missing = workers->queue.count - workers->queue.taken - workers->tasks;
+    workers->tasks += missing;
     (void)pthread_mutex_unlock(&workers->mutex);
-    target->link_close(link);
-    return NULL;
-}
-
-/* ---- the main thread ---- */
-
-static void print_done(const struct cli *cli, const struct deed *deed, bool is_dry_run)
-{
-    static const char *const plans[MIRROR_EVENT_KINDS] = {
-        [MIRROR_EVENT_COPIED] = "copy",  [MIRROR_EVENT_REMOVED] = "remove",
-        [MIRROR_EVENT_SAVED] = "save",   [MIRROR_EVENT_UPDATED] = "update",
-        [MIRROR_EVENT_SKIPPED] = "skip",
-    };
-    char id[CATENA_ID_TEXT_SIZE];
-    const struct mirror_event *event = &deed->event;
-    const char *what = mirror_event_names[event->kind];
-    const char *planned = plans[event->kind] != NULL ? plans[event->kind] : what;
-    bool has_id = event->id.lsn != 0;
-    bool has_target_id = event->target_id.lsn != 0;
-    if (cli->is_json) {
-        struct json json;
-        json_begin_line(&json, stdout);
-        json_text(&json, "event", what);
-        if (is_dry_run)
-            json_bool(&json, "dry_run", true);
-        json_bytes(&json, "key", deed->key.data, deed->key.length);
-        json_number(&json, "size", event->bytes);
-        if (has_id)
-            json_text(&json, "source_version_id", catena_id_format(event->id, id));
-        if (has_target_id)
-            json_text(&json, "target_version_id", catena_id_format(event->target_id, id));
-        if (has_id || has_target_id)
-            json_bool(&json, "is_marker", event->is_marker);
-        json_finish(&json);
-    } else {
-        (void)printf("%-8s ", is_dry_run ? planned : what);
-        name_print(stdout, deed->key.data, deed->key.length);
-        if (has_id || has_target_id)
-            (void)printf("  %s", catena_id_format(has_id ? event->id : event->target_id, id));
-        (void)printf("%s\n", event->is_marker ? "  delete marker" : "");
-    }
-}
-
-static void print_deed(struct mirror_workers *workers, const struct deed *deed)
-{
-    const struct cli *cli = workers->plan->cli;
-    const char *bucket = workers->plan->from->bucket;
-    const struct mirror_result *result = &deed->result;
-    struct text key = {0};
-    if (result->why != NULL)
-        text_append_escaped(&key, slice_of(deed->key.data, deed->key.length));
-    bool is_dry_run = workers->plan->target->is_dry_run;
-    if (deed->is_event && (!cli->is_quiet || is_dry_run)) {
-        print_done(cli, deed, is_dry_run);
-    } else if (result->outcome == MIRROR_REFUSED) {
-        (void)cli_error(cli, result->exit, "cannot mirror %s/%s: %s", bucket, text_cstr(&key),
-                        result->why);
-    } else if (result->outcome == MIRROR_LATER && clock_monotonic_us() >= workers->remark_due_us) {
-        /* An error, for --quiet must not hide that the copy falls behind. */
-        (void)cli_error(cli, result->exit, "%s/%s will be tried again: %s", bucket, text_cstr(&key),
-                        result->why);
-        workers->remark_due_us = clock_monotonic_us() + REMARK_EVERY_US;
-    }
-    text_release(&key);
-}
-
-struct mirror_tally mirror_workers_report(struct mirror_workers *workers)
-{
-    struct list_node deeds;
-    (void)pthread_mutex_lock(&workers->mutex);
-    list_insert_before(&workers->deeds, &deeds); /* the ring gets another head */
-    list_remove(&workers->deeds);
-    struct mirror_tally tally = workers->tally;
-    tally.pending = workers->queue.count;
-    tally.is_at_mark = mirror_queue_is_at_mark(&workers->queue);
-    (void)pthread_mutex_unlock(&workers->mutex);
-    LIST_FOREACH_SAFE (node, &deeds) {
-        struct deed *deed = CONTAINER_OF(node, struct deed, node);
-        print_deed(workers, deed);
-        text_release(&deed->key);
-        free(deed->result.why);
-        free(deed);
-    }
-    (void)fflush(stdout);
-    return tally;
+    while (missing-- > 0)
+        pool_add(&workers->pool, work, workers);
 }
 
 void mirror_workers_add(struct mirror_workers *workers, struct slice key,
                         struct catena_version changed)
 {
-    (void)pthread_mutex_lock(&workers->mutex);
+    mirror_workers_lock(workers);
     mirror_queue_add(&workers->queue, key, changed);
-    (void)pthread_cond_signal(&workers->has_work);
-    (void)pthread_mutex_unlock(&workers->mutex);
+    mirror_workers_unlock(workers);
 }
 
-void mirror_workers_mark(struct mirror_workers *workers)
+struct mirror_tally mirror_workers_report(struct mirror_workers *workers)
 {
-    (void)pthread_mutex_lock(&workers->mutex);
-    mirror_queue_mark(&workers->queue);
-    (void)pthread_mutex_unlock(&workers->mutex);
+    mirror_workers_lock(workers);
+    struct mirror_tally tally = workers->tally;
+    tally.pending = workers->queue.count;
+    tally.given_up = mirror_queue_given_up(&workers->queue);
+    tally.uncopied = workers->queue.failures[MIRROR_FAILURE_COPY];
+    tally.held = workers->barrier.count;
+    tally.is_at_mark = mirror_queue_is_at_mark(&workers->queue);
+    mirror_workers_unlock(workers);
+    pool_pump(&workers->pool);
+    (void)fflush(stdout);
+    return tally;
 }
 
-struct mirror_workers *mirror_workers_start(const struct mirror_plan *plan)
+static void *open_worker(void *context)
 {
-    struct mirror_workers *workers = cli_alloc(sizeof *workers);
+    struct worker *worker = cli_alloc(sizeof *worker);
+    worker->target = context;
+    worker->link = worker->target->link_open(worker->target);
+    return worker;
+}
+
+static void close_worker(void *local)
+{
+    struct worker *worker = local;
+    worker->target->link_close(worker->link);
+    free(worker);
+}
+
+void mirror_workers_start(struct mirror_workers *workers, const struct mirror_plan *plan)
+{
     *workers = (struct mirror_workers){.plan = plan};
-    workers->threads = cli_alloc(plan->jobs * sizeof *workers->threads);
     (void)pthread_mutex_init(&workers->mutex, NULL);
-    (void)pthread_cond_init(&workers->has_work, NULL);
     mirror_queue_init(&workers->queue);
-    list_init(&workers->deeds);
-    while (workers->count < plan->jobs &&
-           pthread_create(&workers->threads[workers->count], NULL, work, workers) == 0)
-        workers->count++;
-    if (workers->count > 0)
-        return workers;
-    (void)mirror_workers_stop(workers);
-    return NULL;
+    mirror_barrier_init(&workers->barrier);
+    pool_open(&workers->pool, &(struct pool_setup){.cli = plan->cli,
+                                                   .threads = plan->jobs,
+                                                   .is_patient = !plan->is_once,
+                                                   .context = plan->target,
+                                                   .open = open_worker,
+                                                   .close = close_worker});
 }
 
 struct mirror_tally mirror_workers_stop(struct mirror_workers *workers)
 {
-    (void)pthread_mutex_lock(&workers->mutex);
-    workers->is_stopping = true;
-    (void)pthread_cond_broadcast(&workers->has_work);
-    (void)pthread_mutex_unlock(&workers->mutex);
-    for (unsigned i = 0; i < workers->count; i++)
-        (void)pthread_join(workers->threads[i], NULL);
+    pool_stop(&workers->pool);
+    pool_drain(&workers->pool);
     struct mirror_tally tally = mirror_workers_report(workers);
+    pool_close(&workers->pool);
     mirror_queue_release(&workers->queue);
-    free(workers->threads);
-    free(workers);
+    mirror_barrier_release(&workers->barrier);
     return tally;
 }

@@ -1,8 +1,10 @@
-/* The threads of a mirror: each takes a key and gives the target what the source has for it. All
+/* The tasks of a mirror: each takes a key and gives the target what the source has for it. All
  * calls are the main thread's. */
 #ifndef CATENA_TOOLS_CATENA_MIRROR_WORKERS_H
 #define CATENA_TOOLS_CATENA_MIRROR_WORKERS_H
 
+#include "tools/catena/mirror/mirror_barrier.h"
+#include "tools/catena/mirror/mirror_report.h"
 #include "tools/catena/mirror/mirror_target.h"
 
 struct mirror_plan {
@@ -17,31 +19,29 @@ struct mirror_plan {
     bool is_failback;
 };
 
-struct mirror_tally {
-    uint64_t events[MIRROR_EVENT_KINDS];
-    uint64_t bytes;
-    uint64_t same;
-    uint64_t failed;    /* were given up */
-    enum cli_exit exit; /* of the first of them */
-    bool is_over;       /* a failure that all keys would share */
-    size_t pending;
-    bool is_at_mark; /* mirror_queue.h */
+struct mirror_workers {
+    const struct mirror_plan *plan;
+    struct pool pool;
+    struct mirror_review review; /* the main thread's */
+    pthread_mutex_t mutex;       /* guards what follows */
+    struct mirror_queue queue;
+    struct mirror_barrier barrier;
+    struct mirror_tally tally;
+    size_t tasks;              /* in the pool, and not begun: one for each key that waits */
+    uint64_t failing_since_us; /* 0: the last key that ended met no outage */
+    uint64_t remark_due_us;    /* an outage is not told for each key */
 };
 
-extern const char *const mirror_event_names[MIRROR_EVENT_KINDS];
-
-/* NULL: there are no threads to be had. */
-struct mirror_workers *mirror_workers_start(const struct mirror_plan *plan);
+void mirror_workers_start(struct mirror_workers *workers, const struct mirror_plan *plan);
 /* key: without the prefix. changed: see mirror_queue.h. */
 void mirror_workers_add(struct mirror_workers *workers, struct slice key,
                         struct catena_version changed);
-void mirror_workers_mark(struct mirror_workers *workers);
+/* The queue and the barrier may be used between these two. */
+void mirror_workers_lock(struct mirror_workers *workers);
+void mirror_workers_unlock(struct mirror_workers *workers);
 /* Prints what they have done since the last call. */
 struct mirror_tally mirror_workers_report(struct mirror_workers *workers);
-/* Breaks off what is under way, reports, and frees. */
+/* Breaks off what is under way, reports, and releases. */
 struct mirror_tally mirror_workers_stop(struct mirror_workers *workers);
-
-/* Whether to try again what has failed since then. Any thread. */
-bool mirror_has_patience(const struct mirror_plan *plan, uint64_t since_us);
 
 #endif

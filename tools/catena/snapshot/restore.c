@@ -14,7 +14,7 @@
 #include "base/system/clock.h"
 #include "tools/catena/common/update.h"
 #include "tools/catena/copy/copy.h"
-#include "tools/catena/mirror/mirror_transfer.h"
+#include "tools/catena/mirror/mirror_source.h"
 #include "tools/catena/snapshot/compare.h"
 #include "tools/catena/snapshot/operations.h"
 
@@ -26,7 +26,6 @@ struct restore {
     struct catena_key_range *lost; /* owned: where the snapshot may have had further keys */
     size_t lost_count;
     atomic_bool has_tried_writes;
-    atomic_bool is_stopping;
 };
 
 struct job {
@@ -56,13 +55,15 @@ static struct mirror_result write_key(const struct job *job, uint64_t *ret_bytes
     struct mirror_source source = {.client = cli->client,
                                    .bucket = restore->comparison.old_bucket,
                                    .key = key,
-                                   .is_stopping = &restore->is_stopping};
+                                   .pool = &restore->copy.pool};
     struct mirror_result result = mirror_source_open_stored(&source, 0);
-    op.meta = source.info.meta;
-    op.meta_length = source.info.meta_length;
+    struct catena_put_stream *stream = NULL;
     op.cause = CATENA_CAUSE_COPY;
+    to.op = op;
     if (result.outcome == MIRROR_DONE)
-        result = mirror_transfer(&source, &to, &op, NULL);
+        result = mirror_source_stage(&source, &to, false, NULL, &stream);
+    if (result.outcome == MIRROR_DONE)
+        result = mirror_result_of(catena_put_stream_commit(stream, NULL), "target");
     *ret_bytes = source.size;
     mirror_source_release(&source);
     return result;
@@ -193,8 +194,7 @@ static void run_pass(struct restore *restore, compare_visit visit)
                     cli_format("cannot compare: %s", catena_error_text()));
         pool_stop(&copy->pool);
     }
-    while (pool_wait(&copy->pool))
-        restore->is_stopping = interrupt_seen();
+    pool_drain(&copy->pool);
 }
 
 /* ---- before and after ---- */

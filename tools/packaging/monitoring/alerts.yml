@@ -200,6 +200,12 @@ groups:
         annotations:
           summary: The mirror {{ $labels.instance }} has given up on some keys
           description: Its output names them. Remove the cause, then restart the mirror.
+      - alert: CatenaMirrorHoldsDeletions
+        expr: catena_mirror_held_deletions > 0
+        labels: {severity: warning}
+        annotations:
+          summary: The mirror {{ $labels.instance }} holds {{ $value }} deletions back
+          description: A key could not be copied, or --max-delete was reached. Its output says which.
       - alert: CatenaUnseen
         expr: up{job=~"catena.*"} == 0
         for: 5m
