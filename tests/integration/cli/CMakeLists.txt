@@ -35,7 +35,7 @@ integration_script(tree_roundtrip_full tree_roundtrip.sh 900 long ${bin} 10000 1
 
 integration_script(cli_import cli_import.sh 300 ${bin} import_gateway.py test_objects_and_settings test_versions test_locks
   test_writes_of_applications_stay test_no_plaintext_where_encryption_is_asked_for test_passing_faults_are_retried
-  test_corrupt_version_holds_back_newer_ones test_killed_run_is_resumed)
+  test_corrupt_version_holds_back_newer_ones test_killed_run_is_resumed test_keys_that_the_listing_of_versions_omits)
 integration_script(cli_import_all cli_import.sh 600 long ${bin} import_gateway.py)
 integration_script(cli_import_proxy cli_import.sh 600 long ${bin} import_proxy.py)
 integration_script(cli_import_servers import_servers.sh 1200 long ${bin} ${CMAKE_BINARY_DIR}/s3-servers)
@@ -58,7 +58,8 @@ integration_script(cli_lock_counter_unfenced cli_lock_counter.sh 600 long ${bin}
 integration_script(cli_mirror cli_mirror.sh 300 ${bin})
 integration_script(cli_mirror_outages cli_mirror.sh 900 long ${bin} outages)
 integration_program(sealed_parts sealed_parts.c LIBS catena_tools_shared catena_static)
-integration_script(cli_mirror_sites second_site.sh 300 ${bin} ${helpers} unversioned)
+integration_script(cli_mirror_sites second_site.sh 300 ${bin} ${helpers} unversioned mass_deletion split_transaction adopted_second)
 integration_script(cli_mirror_sites_features second_site.sh 900 long ${bin} ${helpers} locks sealed_parts rekey long_history s3_troubles
                    recreated removed_during_failback failback_lifecycle)
+integration_script(cli_mirror_sites_deletions second_site.sh 900 long ${bin} ${helpers} renames held_deletions busy_source recreated_target)
 integration_script(cli_mirror_sites_events second_site.sh 900 long ${bin} ${helpers} kills failover failover_again)

@@ -309,7 +309,7 @@ def test_killed_run_is_resumed():
         children.append(job.start())
         children[-1].communicate()
         assert children[-1].returncode == status
-        assert (b"<Key>k<" in job.target.call("GET", uploads="").body) == (number == signal.SIGKILL)
+        assert b"<Key>k<" not in job.target.call("GET", uploads="").body
     job.target.call("POST", "application", uploads="")
     job.run(present=20, imported=2)
     job.compare()
@@ -356,6 +356,41 @@ def test_full_target_stops_the_run():
     catena("admin", "bucket-quota", job.target.name, "1G")
     job.run()
     job.compare()
+
+
+def test_keys_that_the_listing_of_versions_omits():
+    job = new_job("omitted", "a", "deleted", "k", headers=LOCKED)
+    job.source.call("DELETE", "deleted")
+    without_k = rewrite(b"<Version><Key>k<.*</Version>", b"")
+    without_marker = rewrite(b"(?s)<DeleteMarker>.*</DeleteMarker>(.*?<IsLatest>)false", rb"\1true")
+    faults.append(("versions=", lambda exchange: (without_k(exchange), without_marker(exchange))))
+    job.run(imported=4, present=0)
+    job.compare()
+    job.source.call("DELETE", "k")
+    without_marker = rewrite(b"<DeleteMarker><Key>k<.*</DeleteMarker>(.*?<IsLatest>)false", rb"\1true")
+    faults.extend([("versions=", without_marker)] * 2)
+    job.run(status=1, problems=1, says="differs from the source's")
+
+
+def test_acls_and_open_uploads_are_reported():
+    job = new_job("granted", "private", headers={"x-amz-object-ownership": "ObjectWriter"})
+    job.source.call("PUT", "public", b"1", {"x-amz-acl": "public-read"})
+    job.run(status=1, imported=2, problems=1, says="acl: not imported")
+    job.run("--recheck", status=1, problems=1, says="acl: not imported")
+    job.run("--recheck", "--no-settings")
+    job.source.call("POST", "unfinished", uploads="")
+    job.run(status=1, problems=1, says="unfinished")
+    job.run("--best-effort", says="unfinished")
+
+
+def test_source_that_is_being_cleared():
+    job = new_job("cleared", *"abcd")
+    job.run(imported=4)
+    for key in "abc":
+        job.source.call("DELETE", key)
+    job.run("--delete", "--max-delete", "2", status=1, deleted=0, says="--max-delete is 2")
+    assert len(job.target.versions()) == 4
+    job.run("--delete", deleted=3, says="3 of 4")
 
 
 def test_prefix_without_keys_is_noted():

@@ -7,7 +7,18 @@ from concurrent.futures import ThreadPoolExecutor
 
 import boto3
 from cluster import BUCKET
-from import_harness import LOCKED, PARTS, WORK, Import, check_locks, check_objects, check_versions, own, run_cases
+from import_harness import (
+    LOCKED,
+    PARTS,
+    WORK,
+    Import,
+    check_locks,
+    check_objects,
+    check_versions,
+    own,
+    run_cases,
+    set_versioning,
+)
 from processes import Group
 from s3_history import Bucket, compare
 from s3_servers import PEERS, Endpoint
@@ -28,6 +39,18 @@ def check_paging(job, keys, depth):
     job.run("--delete", imported=0, deleted=0)
     assert [(version.key, version.size) for version in job.target.versions() if version.key.startswith("z")] == [
         (key, size) for key in sorted(keys) for size in reversed(range(depth))]
+
+
+def check_folders_and_suspension(job):
+    """SeaweedFS omits such a folder from its versions, and lists the null version as the oldest."""
+    set_versioning(job.source, "Enabled")
+    job.source.call("PUT", "folder/", b"", {"content-type": "application/x-directory"})
+    job.source.call("PUT", "k", b"old")
+    set_versioning(job.source, "Suspended")
+    job.source.call("PUT", "k", b"current")
+    job.run(imported=3)
+    job.run("--recheck", "--delete", present=3, imported=0, deleted=0)
+    assert [job.target.call("GET", key).body for key in ("folder/", "k")] == [b"", b"current"]
 
 
 def temporary_credentials(endpoint):
@@ -69,6 +92,7 @@ def check_server(name, group):
             locks.run()
             compare(locks.source, own("locks"))
             assert {line.get("bucket") for line in locks.lines} == {BUCKET, "versions", "locks", None}
+        check_folders_and_suspension(job_for("suspended"))
         # The first page ends within a key of z/, whose neighbours sort differently by directory than by byte.
         keys = [f"z/{number:02} +{end}" for number in range(48) for end in ("", "-a", ".b")]
         check_paging(versions, [*keys, "z+1", "z-old/1", "z.txt", "z0"], depth=7)

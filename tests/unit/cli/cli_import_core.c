@@ -3,11 +3,11 @@
 
 #include "tests/unit/base/suite.h"
 #include "tools/catena/import/import_documents.h"
-#include "tools/catena/import/import_plan.h"
+#include "tools/catena/import/import_origin.h"
 #include "tools/catena/import/import_verify.h"
 
 /* Each word is an entry: its key, 'v' or 'm' (a capital if it is the latest), and one digit that is
- * both its id and its time. */
+ * both its id and its time. 'N' is a null version that is marked as the latest. */
 static struct import_history *add_page(struct import_history **open, const char *words,
                                        bool is_last)
 {
@@ -19,9 +19,10 @@ static struct import_history *add_page(struct import_history **open, const char 
         const char *name = strchr("mM", word[1]) != NULL ? "DeleteMarker" : "Version";
         text_append(
             &page,
-            "<%s><Key>%c</Key><VersionId>%c</VersionId><Size>0</Size><IsLatest>%s</IsLatest>"
+            "<%s><Key>%c</Key><VersionId>%.*s</VersionId><Size>0</Size><IsLatest>%s</IsLatest>"
             "<LastModified>2020-01-01T00:00:0%cZ</LastModified></%s>",
-            name, word[0], word[2], word[1] < 'a' ? "true" : "false", word[2], name);
+            name, word[0], word[1] == 'N' ? 4 : 1, word[1] == 'N' ? "null" : word + 2,
+            word[1] < 'a' ? "true" : "false", word[2], name);
     }
     text_append(&page, "</ListVersionsResult>");
     ck_assert_ptr_null(s3_listing_parse(&listing, slice_of_text(page.data)));
@@ -64,15 +65,26 @@ START_TEST(times_count_only_where_markers_are_listed_apart)
 }
 END_TEST
 
+START_TEST(null_version_that_is_listed_last_goes_where_its_time_puts_it)
+{
+    struct import_history *open = NULL;
+    expect(add_page(&open, "av2 av1 aN2", true), "a12null");
+    expect(add_page(&open, "aV4 av3 av1 aN2", true), "a1null34");
+    expect(add_page(&open, "aV1 av1 aN1", true), "anull11");
+    expect(add_page(&open, "aV1 aN2", true), "anull1");
+}
+END_TEST
+
 START_TEST(partial_or_repeated_history_is_inconsistent)
 {
     static const char *const pages[] = {"aV2 av1", "av2 av1", "aV2 av1 av1"};
     for (size_t i = 0; i < sizeof pages / sizeof pages[0]; i++) {
         struct import_history *open = NULL;
         struct import_history *history = add_page(&open, pages[i], true);
-        struct import_plan plan = import_plan_make("s3:h/b ", history, NULL, 0);
+        struct import_plan plan =
+            import_plan_make("s3:h/b ", history, &(struct catena_versions){0});
         ck_assert_int_eq(plan.is_inconsistent, i > 0);
-        free(plan.copy_of);
+        import_plan_release(&plan);
         import_histories_free(history);
     }
 }
@@ -99,6 +111,21 @@ START_TEST(transitions_do_not_cost_the_other_actions)
     ck_assert_ptr_nonnull(strstr(text_cstr(&conversion.section), "<Days>9<"));
     ck_assert_ptr_nonnull(strstr(text_cstr(&conversion.lost), "transition of rule \"both\""));
     ck_assert_ptr_null(strstr(text_cstr(&conversion.section), "cold"));
+    import_conversion_release(&conversion);
+}
+END_TEST
+
+START_TEST(reserved_tag_does_not_cost_the_other_tags)
+{
+    struct import_conversion conversion = convert(
+        GW_SECTION_TAGS,
+        "<Tagging><TagSet><Tag><Key>a</Key><Value>1</Value></"
+        "Tag><Tag><Key>aws:cloudformation:stack-id"
+        "</Key><Value>2</Value></Tag><Tag><Key>b</Key><Value>3</Value></Tag></TagSet></Tagging>");
+    const char *section = text_cstr(&conversion.section);
+    ck_assert(strstr(section, ">1<") != NULL && strstr(section, ">2<") == NULL &&
+              strstr(section, ">3<") != NULL);
+    ck_assert_ptr_nonnull(strstr(text_cstr(&conversion.lost), "aws:cloudformation:stack-id"));
     import_conversion_release(&conversion);
 }
 END_TEST
@@ -145,6 +172,8 @@ END_TEST
 
 SUITE_MAIN("cli_import_core", key_is_held_only_while_pages_continue_it,
            times_count_only_where_markers_are_listed_apart,
-           partial_or_repeated_history_is_inconsistent, transitions_do_not_cost_the_other_actions,
+           null_version_that_is_listed_last_goes_where_its_time_puts_it,
+           reserved_tag_does_not_cost_the_other_tags, partial_or_repeated_history_is_inconsistent,
+           transitions_do_not_cost_the_other_actions,
            denial_that_would_miss_the_new_name_refuses_the_policy,
            composite_checksum_needs_the_part_boundaries)

@@ -5,6 +5,7 @@
 #include "base/bucket_name.h"
 #include "base/features.h"
 #include "tools/catena/common/commands.h"
+#include "tools/catena/common/deletions.h"
 #include "tools/catena/common/preview.h"
 #include "tools/catena/common/s3_options.h"
 #include "tools/catena/common/unseal.h"
@@ -22,12 +23,14 @@ static const struct cli_option options[] = {
     PREVIEW_OPTION,
     {"recheck", 0, NULL, "also compare the tags and locks of versions that are already imported"},
     {"delete", 0, NULL, "remove imported versions that the source no longer has"},
+    DELETIONS_MAX_OPTION,
     {"jobs", 'j', "N", "keys imported concurrently (default 32)"},
     {"key-file", 0, "FILE", "the gateways' encryption keys, for what must be stored encrypted"},
     {"allow-plaintext", 0, NULL, "do not encrypt objects just because the source does"},
     {"best-effort", 0, NULL, "skip unreadable versions, and metadata that Catena cannot store"},
     {"no-etag-check", 0, NULL, "accept ETags that look like MD5 digests but do not match"},
-    {"no-settings", 0, NULL, "leave out policies, CORS, lifecycle rules and other bucket settings"},
+    {"no-settings", 0, NULL,
+     "leave out policies, lifecycle rules and other settings, and ignore ACLs"},
     {"source-name", 0, "NAME",
      "identifies the server across runs; default: HOST:PORT of --endpoint"},
     {"virtual-host", 0, NULL, "address buckets as BUCKET.HOST instead of HOST/BUCKET"},
@@ -80,7 +83,7 @@ static enum cli_exit parse_options(struct cli *cli, struct import *import)
         .checks_etags = cli_value(cli, "no-etag-check") == NULL,
         .copies_settings = cli_value(cli, "no-settings") == NULL,
     };
-    return exit;
+    return exit == CLI_OK ? deletions_parse(cli, &(uint64_t){0}) : exit;
 }
 
 static enum cli_exit parse_names(const struct cli *cli, struct name *from, struct name *to)

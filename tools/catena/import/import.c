@@ -1,5 +1,8 @@
 #include "tools/catena/import/import.h"
 
+#include "base/hash.h"
+#include "tools/catena/common/update.h"
+
 void import_worker_init(struct import_worker *worker, struct import_bucket *bucket)
 {
     *worker = (struct import_worker){.bucket = bucket};
@@ -15,6 +18,16 @@ void import_worker_release(struct import_worker *worker)
 struct catena_client *import_client(const struct import_worker *worker)
 {
     return worker->bucket->import->cli->client;
+}
+
+struct catena_op_options import_options(const struct import_worker *worker,
+                                        struct catena_version id)
+{
+    const struct import_bucket *bucket = worker->bucket;
+    struct catena_op_options options =
+        update_options(bucket->import->cli, bucket->name, worker->key, NULL);
+    options.id = id;
+    return options;
 }
 
 enum import_result import_fail(struct import_worker *worker, enum import_result result,
@@ -47,6 +60,43 @@ enum import_result import_status(struct import_worker *worker, enum catena_statu
     return result;
 }
 
+static size_t trouble_bit(struct slice key)
+{
+    return checksum_bytes(key) % ((size_t)IMPORT_TROUBLE_BYTES * 8);
+}
+
+bool import_may_have_trouble(const struct import_bucket *bucket, struct slice key)
+{
+    size_t bit = trouble_bit(key);
+    return (bucket->troubles[bit / 8] & (1 << bit % 8)) != 0;
+}
+
+void import_say(struct import_worker *worker, struct import_line line)
+{
+    struct import_bucket *bucket = worker->bucket;
+    line.bucket = bucket->name;
+    line.key = worker->key;
+    if (line.event == IMPORT_PROBLEM && line.key.length > 0) {
+        size_t bit = trouble_bit(line.key);
+        (void)atomic_fetch_or(&bucket->troubles[bit / 8], (unsigned char)(1 << bit % 8));
+        bucket->has_trouble = true;
+    }
+    import_report_send(&bucket->import->report, &bucket->pool, &line);
+}
+
+/* A long history weighs no more than leaves room for one on every thread. */
+void import_queue(struct import_bucket *bucket, void (*task)(void *history),
+                  struct import_history *history)
+{
+    uint64_t most = bucket->pool.setup.weight_max / bucket->import->jobs;
+    uint64_t weight = history->count == 0 ? 1 : history->count < most ? history->count : most;
+    history->next = NULL;
+    if (pool_enter(&bucket->pool, weight))
+        pool_run(&bucket->pool, weight, task, history);
+    else
+        import_histories_free(history);
+}
+
 void import_remark(struct import_worker *worker, enum import_event event, const char *source_id,
                    const char *format, ...)
 {
@@ -55,12 +105,8 @@ void import_remark(struct import_worker *worker, enum import_event event, const 
     va_start(arguments, format);
     text_append_v(&text, format, arguments);
     va_end(arguments);
-    const struct import_line line = {.event = event,
-                                     .bucket = worker->bucket->name,
-                                     .key = worker->key,
-                                     .source_id = source_id,
-                                     .text = text_cstr(&text)};
-    import_report_add(&worker->bucket->import->report, &line);
+    import_say(worker, (struct import_line){
+                           .event = event, .source_id = source_id, .text = text_cstr(&text)});
     text_release(&text);
 }
 
@@ -70,9 +116,10 @@ void import_stop(struct import_worker *worker)
     if (!interrupt_seen() &&
         atomic_compare_exchange_strong(&worker->bucket->stop, &running, (int)worker->exit))
         import_remark(worker, IMPORT_PROBLEM, NULL, "stopped: %s", text_cstr(&worker->why));
+    pool_stop(&worker->bucket->pool);
 }
 
 bool import_is_stopped(struct import_bucket *bucket)
 {
-    return interrupt_seen() || atomic_load(&bucket->stop) != CLI_OK;
+    return !pool_goes_on(&bucket->pool);
 }

@@ -2,6 +2,7 @@
 #ifndef CATENA_TOOLS_CATENA_IMPORT_H
 #define CATENA_TOOLS_CATENA_IMPORT_H
 
+#include "tools/catena/common/pool.h"
 #include "tools/catena/import/import_history.h"
 #include "tools/catena/import/import_report.h"
 #include "tools/shared/key_ring.h"
@@ -21,20 +22,27 @@ struct import {
     bool copies_settings;
 };
 
+enum { IMPORT_TROUBLE_BYTES = 1 << 17 };
+
 struct import_bucket {
     struct import *import;
     struct s3_target source;
     const char *name;   /* in the target */
     struct slice below; /* only keys that begin with this */
-    char *id_prefix;    /* the source prefix of import_plan.h */
-    /* Set before the workers start. */
+    char *id_prefix;    /* the source prefix of import_origin.h */
+    struct pool pool;   /* its threads have a struct import_worker each */
+    /* Set before the first key. */
     bool exists;                       /* in the target; false only in a dry run */
     enum catena_versioning versioning; /* this and the next two: of the source */
     struct catena_object_lock object_lock;
     bool source_asks_encryption;
 
-    atomic_int stop;      /* an enum cli_exit: why the import of this bucket ends early */
-    pthread_mutex_t lock; /* of the two fields below */
+    atomic_int stop; /* an enum cli_exit: why the import of this bucket ends early */
+    atomic_bool reads_acls;
+    atomic_bool has_trouble;         /* a key has had a problem */
+    atomic_uchar *troubles;          /* a bit for the hash of each such key */
+    pthread_mutex_t lock;            /* of the fields below */
+    struct import_removal *removals; /* what --delete is to remove (import_key.h) */
     bool target_asks_encryption;
     uint64_t asked_ms; /* when that was read; 0: never */
 };
@@ -59,6 +67,9 @@ struct import_worker {
 void import_worker_init(struct import_worker *worker, struct import_bucket *bucket);
 void import_worker_release(struct import_worker *worker);
 struct catena_client *import_client(const struct import_worker *worker);
+/* What every update of the worker's key carries. id: zeros for the newest version. */
+struct catena_op_options import_options(const struct import_worker *worker,
+                                        struct catena_version id);
 
 /* Sets worker->why, and returns the result. */
 enum import_result import_fail(struct import_worker *worker, enum import_result result,
@@ -66,6 +77,13 @@ enum import_result import_fail(struct import_worker *worker, enum import_result 
 /* The result of this thread's last call of the client library. */
 enum import_result import_status(struct import_worker *worker, enum catena_status status);
 
+/* Reports a line about the worker's key or bucket, which it fills in. */
+void import_say(struct import_worker *worker, struct import_line line);
+/* False only if no problem was reported for the key. */
+bool import_may_have_trouble(const struct import_bucket *bucket, struct slice key);
+/* Has the pool run `task` with the history, which that frees. Main thread; waits for room. */
+void import_queue(struct import_bucket *bucket, void (*task)(void *history),
+                  struct import_history *history);
 /* Reports a note or problem about the worker's key or bucket. source_id may be NULL. */
 void import_remark(struct import_worker *worker, enum import_event event, const char *source_id,
                    const char *format, ...) __attribute__((format(printf, 4, 5)));

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "base/bytes.h"
+#include "tools/catena/import/import_documents.h"
 #include "tools/catena/import/import_source.h"
 #include "tools/gateway/text/dates.h"
 #include "tools/gateway/text/encode.h"
@@ -57,9 +58,9 @@ static enum s3_error parse_without(struct headers *headers, const char *prefix,
     return gw_meta_from_headers(&headers->request, meta);
 }
 
-bool import_etag_is_kept(const struct import_version *version)
+/* Whether a copy gets the ETag that the source lists, rather than a computed one. */
+static bool etag_fits(struct slice etag)
 {
-    struct slice etag = slice_of_text(version->etag);
     return etag.length > 0 && etag.length < sizeof((struct gw_meta *)NULL)->etag &&
            gw_header_value_is_good(etag);
 }
@@ -83,7 +84,7 @@ static enum import_result read_meta(struct import_worker *worker,
     if (result == IMPORT_OK &&
         (headers->has_bad_value || gw_header(&headers->request, "x-amz-missing-meta") != NULL))
         result = lose(worker, version, "some of its metadata", "it is not valid in an HTTP header");
-    if (import_etag_is_kept(version))
+    if (etag_fits(slice_of_text(version->etag)))
         (void)text_format(meta->etag, sizeof meta->etag, "%s", version->etag);
     else if (result == IMPORT_OK && version->etag[0] != '\0')
         result = lose(worker, version, "its ETag", "it is too long, or has control characters");
@@ -148,13 +149,38 @@ enum import_result import_attributes_fetch_tags(struct import_worker *worker,
     enum import_result result = import_source_document(worker, "tagging", version->id, &document);
     if (result != IMPORT_OK || (document.length == 0 && !attributes->has_tags))
         return result;
+    struct text reserved = {0};
     enum s3_error error =
-        gw_tags_from_xml(document, GW_TAGS_OBJECT_MAX, &attributes->meta.tags, &detail);
+        import_tags_read(document, GW_TAGS_OBJECT_MAX, &attributes->meta.tags, &reserved, &detail);
+    if (error == S3_OK && reserved.length > 0)
+        result = lose(worker, version, "some of its tags", text_cstr(&reserved));
+    text_release(&reserved);
     if (error == S3_OK)
-        return IMPORT_OK;
+        return result;
     gw_tags_release(&attributes->meta.tags);
     return lose(worker, version, "its tags",
                 detail != NULL ? detail : "the source does not send them as S3 does");
+}
+
+enum import_result import_attributes_check_acl(struct import_worker *worker,
+                                               const struct import_version *version)
+{
+    struct slice document;
+    if (!worker->bucket->reads_acls || version->is_marker)
+        return IMPORT_OK;
+    enum import_result result = import_source_document(worker, "acl", version->id, &document);
+    if (import_acl_has_grants(document))
+        import_remark(worker, IMPORT_PROBLEM, version->id, "acl: not imported: " IMPORT_ACL_ADVICE);
+    /* The server has no ACLs of objects, or does not show them to this key. */
+    bool is_hopeless = result == IMPORT_REFUSED ? worker->exit != CLI_UNREACHABLE
+                                                : result == IMPORT_OK && document.length == 0;
+    bool is_news = !is_hopeless || atomic_exchange(&worker->bucket->reads_acls, false);
+    if (result == IMPORT_REFUSED && is_news)
+        import_remark(worker, IMPORT_PROBLEM, version->id,
+                      "objects may have ACLs that are not reported; allow reading them and use "
+                      "--recheck, or use --no-settings: %s",
+                      text_cstr(&worker->why));
+    return result == IMPORT_STOP ? result : IMPORT_OK;
 }
 
 enum import_result import_attributes_encode(struct import_worker *worker, struct gw_meta *meta,
@@ -193,4 +219,19 @@ void import_attributes_digest(struct slice blob, char ret_digest[IMPORT_DIGEST_S
             sum += hash(bytes) * (2 * kind + 1);
     }
     (void)text_format(ret_digest, IMPORT_DIGEST_SIZE, "%016" PRIx64, sum);
+}
+
+bool import_attributes_are_edited(const struct catena_version_item *copy)
+{
+    char digest[IMPORT_DIGEST_SIZE];
+    import_attributes_digest(slice_of(copy->meta, copy->meta_length), digest);
+    return strcmp(digest, import_copy_digest(copy)) != 0;
+}
+
+bool import_etag_contradicts(struct slice etag, const struct catena_version_item *copy)
+{
+    struct slice stored;
+    return etag_fits(etag) &&
+           meta_records_find(slice_of(copy->meta, copy->meta_length), GW_RECORD_ETAG, &stored) &&
+           !slice_equal(stored, etag);
 }

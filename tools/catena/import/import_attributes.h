@@ -3,7 +3,7 @@
 #define CATENA_TOOLS_CATENA_IMPORT_ATTRIBUTES_H
 
 #include "tools/catena/import/import.h"
-#include "tools/catena/import/import_plan.h"
+#include "tools/catena/import/import_origin.h"
 #include "tools/gateway/s3/meta.h"
 
 struct import_attributes {
@@ -14,8 +14,6 @@ struct import_attributes {
     bool has_opaque_etag; /* its kind of encryption has ETags that are no MD5 */
 };
 
-/* Whether a copy gets the ETag that the source lists, rather than a computed one. */
-bool import_etag_is_kept(const struct import_version *version);
 /* Reads the headers of the worker's last answer, into zeroed attributes. */
 enum import_result import_attributes_read(struct import_worker *worker,
                                           const struct import_version *version,
@@ -24,11 +22,18 @@ enum import_result import_attributes_read(struct import_worker *worker,
 enum import_result import_attributes_fetch_tags(struct import_worker *worker,
                                                 const struct import_version *version,
                                                 struct import_attributes *attributes);
+/* Reports the version's ACL, if it has grants: those are not imported (D205). */
+enum import_result import_attributes_check_acl(struct import_worker *worker,
+                                               const struct import_version *version);
 /* Points the options at the encoded metadata. */
 enum import_result import_attributes_encode(struct import_worker *worker, struct gw_meta *meta,
                                             uint8_t blob[GW_META_BYTES_MAX],
                                             struct catena_op_options *options);
 /* The digest of what a client can edit in encoded metadata, whatever the order of its records. */
 void import_attributes_digest(struct slice blob, char ret_digest[IMPORT_DIGEST_SIZE]);
+/* These two need a copy that was listed with its metadata; the first, one that is ours. */
+bool import_attributes_are_edited(const struct catena_version_item *copy);
+/* Whether a version with this ETag at the source cannot be the original of the copy. */
+bool import_etag_contradicts(struct slice etag, const struct catena_version_item *copy);
 
 #endif

@@ -1,20 +1,26 @@
 #include "tools/catena/import/import_bucket.h"
 
+#include <inttypes.h>
+#include <stdlib.h>
+
+#include "base/buf.h"
+#include "tools/catena/import/import_audit.h"
 #include "tools/catena/import/import_cursor.h"
 #include "tools/catena/import/import_gaps.h"
 #include "tools/catena/import/import_key.h"
-#include "tools/catena/import/import_plan.h"
-#include "tools/catena/import/import_pool.h"
+#include "tools/catena/import/import_origin.h"
 #include "tools/catena/import/import_settings.h"
-#include "tools/catena/import/import_sink.h"
 #include "tools/catena/import/import_source.h"
+
+/* The queue lasts while the next page is listed. */
+enum { QUEUED_VERSIONS_MAX = 4096 };
 
 struct scan {
     struct import_worker *worker;
-    struct import_pool *pool;
     struct import_cursor target;
-    struct text unlisted; /* the last key that was queued because only the target lists it */
-    struct text passed;   /* the last key of the target that the cursor has passed */
+    struct text unlisted;  /* the last key that was queued because only the target lists it */
+    struct text passed;    /* the last key of the target that the cursor has passed */
+    uint64_t passed_count; /* of versions */
     bool has_listed_keys;
     bool has_checked_rights;
 };
@@ -33,6 +39,7 @@ static enum import_result queue_unlisted(struct scan *scan, const struct import_
         int order = listed == NULL ? -1 : slice_compare(key, import_history_key(listed));
         if (order > 0)
             break;
+        scan->passed_count++;
         text_clear(&scan->passed);
         text_append_bytes(&scan->passed, key);
         if (order == 0 || slice_equal(key, slice_of(scan->unlisted.data, scan->unlisted.length)) ||
@@ -45,7 +52,7 @@ static enum import_result queue_unlisted(struct scan *scan, const struct import_
                                "imported; use catena rm for that");
         text_clear(&scan->unlisted);
         text_append_bytes(&scan->unlisted, key);
-        import_pool_add(scan->pool, import_history_new(key));
+        import_queue(scan->worker->bucket, import_key_task, import_history_new(key));
     }
     return IMPORT_OK;
 }
@@ -94,7 +101,7 @@ static enum import_result queue_listed(struct scan *scan, struct import_history 
             /* The cursor is beyond the key, and everything that it passed sorts before it. */
             list->is_new = slice_compare(slice_of(scan->passed.data, scan->passed.length),
                                          import_history_key(list)) < 0;
-            import_pool_add(scan->pool, list);
+            import_queue(scan->worker->bucket, import_key_task, list);
             list = next;
         }
     }
@@ -105,18 +112,16 @@ static enum import_result queue_listed(struct scan *scan, struct import_history 
 static void copy_keys(struct import_worker *worker)
 {
     struct import_bucket *bucket = worker->bucket;
-    struct scan scan = {
-        .worker = worker, .pool = import_pool_start(bucket), .target.worker = worker};
+    struct scan scan = {.worker = worker, .target.worker = worker};
     struct s3_listing listing = {.prefix = bucket->below,
                                  .wants_versions = bucket->versioning != CATENA_VERSIONING_OFF};
     struct import_history *open = NULL;
-    enum import_result result =
-        scan.pool != NULL ? IMPORT_OK : import_fail(worker, IMPORT_STOP, "cannot start a thread");
+    enum import_result result = IMPORT_OK;
     while (result == IMPORT_OK && !listing.is_done && !import_is_stopped(bucket)) {
-        result = import_gaps_list(worker, scan.pool, &listing);
+        result = import_gaps_list(worker, &listing);
         if (result == IMPORT_OK)
             result = queue_listed(&scan, import_histories_add(&open, &listing));
-        import_report_progress(&bucket->import->report, bucket->name);
+        pool_pump(&bucket->pool);
     }
     if (result == IMPORT_OK)
         result = queue_unlisted(&scan, NULL);
@@ -126,8 +131,8 @@ static void copy_keys(struct import_worker *worker)
                       (int)bucket->below.length, (const char *)bucket->below.data);
     if (result != IMPORT_OK)
         import_stop(worker);
-    if (scan.pool != NULL)
-        import_pool_finish(scan.pool);
+    pool_drain(&bucket->pool);
+    import_removals_finish(worker, scan.passed_count);
     import_histories_free(open);
     s3_listing_release(&listing);
     import_cursor_release(&scan.target);
@@ -135,25 +140,59 @@ static void copy_keys(struct import_worker *worker)
     text_release(&scan.passed);
 }
 
+static void describe(void *context, char title[POOL_TITLE_SIZE])
+{
+    const struct import_bucket *bucket = context;
+    const uint64_t *counts = bucket->import->report.counts;
+    (void)text_format(title, POOL_TITLE_SIZE, "%s: %" PRIu64 " imported, %" PRIu64 " present",
+                      bucket->name, counts[IMPORT_IMPORTED], counts[IMPORT_PRESENT]);
+}
+
+static void *open_worker(void *bucket)
+{
+    struct import_worker *worker = cli_alloc(sizeof *worker);
+    import_worker_init(worker, bucket);
+    return worker;
+}
+
+static void close_worker(void *worker)
+{
+    import_worker_release(worker);
+    free(worker);
+}
+
 enum cli_exit import_bucket_run(struct import_bucket *bucket)
 {
+    const struct import *import = bucket->import;
     struct import_worker worker;
     char region[REGION_BYTES_MAX + 1];
     const char *given_region = bucket->source.region;
     (void)pthread_mutex_init(&bucket->lock, NULL);
     import_worker_init(&worker, bucket);
+    bucket->troubles = mem_calloc(IMPORT_TROUBLE_BYTES, sizeof *bucket->troubles);
+    pool_open(&bucket->pool,
+              &(struct pool_setup){.cli = import->cli,
+                                   .threads = import->jobs,
+                                   .weight_max = QUEUED_VERSIONS_MAX,
+                                   .context = bucket,
+                                   .describe =
+                                       import->cli->is_json || import->is_dry_run ? NULL : describe,
+                                   .open = open_worker,
+                                   .close = close_worker});
     enum import_result result = import_settings_begin(&worker);
     /* A worker that begins with a HEAD could not learn the region by itself. */
     if (worker.s3.region[0] != '\0')
         bucket->source.region = text_format(region, sizeof region, "%s", worker.s3.region);
-    if (result == IMPORT_OK && !bucket->import->is_dry_run)
-        result = import_sink_abort_leftovers(&worker);
     if (result == IMPORT_OK)
         copy_keys(&worker);
+    if (result == IMPORT_OK && !import_is_stopped(bucket))
+        result = import_audit(&worker);
     if (result == IMPORT_OK && !import_is_stopped(bucket))
         result = import_settings_end(&worker);
     if (result != IMPORT_OK)
         import_stop(&worker);
+    pool_close(&bucket->pool);
+    mem_free(bucket->troubles);
     bucket->source.region = given_region;
     import_worker_release(&worker);
     (void)pthread_mutex_destroy(&bucket->lock);

@@ -1,6 +1,6 @@
 #include "tools/catena/import/import_cursor.h"
 
-#include "tools/catena/import/import_plan.h"
+#include "tools/catena/import/import_origin.h"
 
 static enum catena_status fetch(struct import_cursor *cursor)
 {
@@ -9,6 +9,7 @@ static enum catena_status fetch(struct import_cursor *cursor)
     struct catena_versions next = {0};
     options.prefix = bucket->below.data;
     options.prefix_length = bucket->below.length;
+    options.want_meta = cursor->wants_meta;
     if (cursor->page.count > 0) {
         const struct catena_version_item *last = &cursor->page.items[cursor->page.count - 1];
         options.after_key = last->key;
@@ -19,7 +20,9 @@ static enum catena_status fetch(struct import_cursor *cursor)
         catena_versions_list(import_client(cursor->worker), bucket->name, &options, &next);
     if (status == CATENA_OK) {
         catena_versions_release(&cursor->page);
-        *cursor = (struct import_cursor){.worker = cursor->worker, .page = next, .has_begun = true};
+        cursor->page = next;
+        cursor->at = 0;
+        cursor->has_begun = true;
     }
     return status;
 }

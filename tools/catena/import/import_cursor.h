@@ -7,6 +7,7 @@
 /* Zero it, and set the worker. */
 struct import_cursor {
     struct import_worker *worker;
+    bool wants_meta; /* may be set too */
     struct catena_versions page;
     size_t at; /* increment it to go on */
     bool has_begun;

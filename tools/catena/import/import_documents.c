@@ -6,6 +6,7 @@
 #include "tools/gateway/s3/policy/policy.h"
 #include "tools/gateway/s3/settings.h"
 #include "tools/gateway/s3/website.h"
+#include "tools/gateway/text/encode.h"
 #include "tools/shared/s3_xml.h"
 
 void import_conversion_release(struct import_conversion *conversion)
@@ -48,12 +49,39 @@ static bool is_accepted(struct import_conversion *conversion, enum s3_error erro
     return error == S3_OK;
 }
 
+enum s3_error import_tags_read(struct slice document, size_t count_max, struct gw_tags *ret_tags,
+                               struct text *reserved, const char **ret_detail)
+{
+    struct text kept = {0};
+    struct text key = {0};
+    struct slice rest = {0};
+    struct s3_xml_element tag;
+    const uint8_t *from = document.data;
+    (void)s3_xml_child(content_of(document), "TagSet", &rest);
+    for (const uint8_t *begin = rest.data; rest.length > 0 && s3_xml_take(&rest, &tag);
+         begin = rest.data) {
+        if (!s3_xml_text(tag.content, "Key", &key) ||
+            !gw_starts_with_ignoring_case(text_cstr(&key), "aws:"))
+            continue;
+        text_append(reserved, "%s%s",
+                    reserved->length > 0 ? ", " : "tags that are reserved for AWS are left out: ",
+                    text_cstr(&key));
+        text_append_bytes(&kept, slice_of(from, (size_t)(begin - from)));
+        from = rest.data;
+    }
+    text_append_bytes(&kept, slice_of(from, document.length - (size_t)(from - document.data)));
+    enum s3_error error = gw_tags_from_xml(bytes_of(&kept), count_max, ret_tags, ret_detail);
+    text_release(&kept);
+    text_release(&key);
+    return error;
+}
+
 static void convert_tags(struct import_conversion *conversion)
 {
     struct gw_tags tags;
     const char *detail = NULL;
-    enum s3_error error =
-        gw_tags_from_xml(conversion->document, GW_TAGS_BUCKET_MAX, &tags, &detail);
+    enum s3_error error = import_tags_read(conversion->document, GW_TAGS_BUCKET_MAX, &tags,
+                                           &conversion->lost, &detail);
     if (is_accepted(conversion, error, detail) && tags.count > 0)
         gw_tags_to_xml(&tags, &conversion->section);
     gw_tags_release(&tags);
@@ -218,17 +246,21 @@ static void report_if_set(struct import_conversion *conversion)
         (void)is_accepted(conversion, S3_NotImplemented, "it refers to services of the source");
 }
 
-static void report_grants(struct import_conversion *conversion)
+bool import_acl_has_grants(struct slice document)
 {
     struct slice grants = {0};
     struct s3_xml_element grant;
     size_t count = 0;
-    (void)s3_xml_child(content_of(conversion->document), "AccessControlList", &grants);
-    while (s3_xml_take(&grants, &grant))
+    (void)s3_xml_child(content_of(document), "AccessControlList", &grants);
+    while (grants.length > 0 && s3_xml_take(&grants, &grant))
         count++;
-    if (count > 1 || contains(conversion->document, "<URI>"))
-        (void)is_accepted(conversion, S3_NotImplemented,
-                          "it has grants beyond the owner's; use a bucket policy or access keys");
+    return count > 1 || contains(document, "<URI>");
+}
+
+static void report_grants(struct import_conversion *conversion)
+{
+    if (import_acl_has_grants(conversion->document))
+        (void)is_accepted(conversion, S3_NotImplemented, IMPORT_ACL_ADVICE);
 }
 
 static bool json_equal(const cJSON *a, const cJSON *b);

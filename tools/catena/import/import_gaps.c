@@ -1,5 +1,6 @@
 #include "tools/catena/import/import_gaps.h"
 
+#include "tools/catena/import/import_key.h"
 #include "tools/catena/import/import_source.h"
 #include "tools/shared/escape.h"
 
@@ -10,7 +11,6 @@ enum { STEM_BYTES_MAX = 1024 };
 
 struct search {
     struct import_worker *worker;
-    struct import_pool *pool;
     bool has_queued;
 };
 
@@ -33,7 +33,7 @@ static void queue(struct search *search, struct import_history *list, struct sli
         history->next = NULL;
         if (slice_starts_with(import_history_key(history), prefix) &&
             (!is_exact || history->key.length == prefix.length)) {
-            import_pool_add(search->pool, history);
+            import_queue(search->worker->bucket, import_key_task, history);
             search->has_queued = true;
         } else {
             import_histories_free(history);
@@ -51,7 +51,7 @@ static enum import_result queue_prefix(struct search *search, struct slice stem,
     struct import_history *open = NULL;
     enum import_result result = IMPORT_OK;
     while (result == IMPORT_OK && !listing.is_done && !import_is_stopped(search->worker->bucket)) {
-        result = import_gaps_list(search->worker, search->pool, &listing);
+        result = import_gaps_list(search->worker, &listing);
         if (result == IMPORT_OK)
             queue(search, import_histories_add(&open, &listing), listing.prefix, false);
     }
@@ -144,10 +144,9 @@ static enum import_result search_stems(struct search *search, const struct s3_li
     return result;
 }
 
-enum import_result import_gaps_list(struct import_worker *worker, struct import_pool *pool,
-                                    struct s3_listing *listing)
+enum import_result import_gaps_list(struct import_worker *worker, struct s3_listing *listing)
 {
-    struct search search = {.worker = worker, .pool = pool};
+    struct search search = {.worker = worker};
     struct text previous = {0};
     text_append(&previous, "%s", text_cstr(&listing->after_key));
     enum import_result result = import_source_list(worker, listing);
@@ -155,7 +154,7 @@ enum import_result import_gaps_list(struct import_worker *worker, struct import_
         may_skip_keys(worker))
         result = search_stems(&search, listing, slice_of(previous.data, previous.length));
     if (search.has_queued)
-        import_pool_drain(pool);
+        pool_drain(&worker->bucket->pool);
     text_release(&previous);
     return result;
 }

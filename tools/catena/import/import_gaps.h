@@ -7,11 +7,10 @@
 #ifndef CATENA_TOOLS_CATENA_IMPORT_GAPS_H
 #define CATENA_TOOLS_CATENA_IMPORT_GAPS_H
 
-#include "tools/catena/import/import_pool.h"
+#include "tools/catena/import/import.h"
 
 /* Like import_source_list(). If the source may skip keys after this page, it imports those before
  * it returns, so a partial history in the page does no harm. */
-enum import_result import_gaps_list(struct import_worker *worker, struct import_pool *pool,
-                                    struct s3_listing *listing);
+enum import_result import_gaps_list(struct import_worker *worker, struct s3_listing *listing);
 
 #endif

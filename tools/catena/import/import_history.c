@@ -115,6 +115,23 @@ static void extend(struct import_history *history, const struct listed *entries,
     }
 }
 
+/* SeaweedFS lists the null version as the oldest, and as the latest, whenever it was written. One
+ * that was written while versioning was suspended is moved up to where its time puts it. */
+static void place_null_version(struct import_history *history)
+{
+    struct import_version *versions = history->versions;
+    if (history->count < 2 || !import_version_is_null(&versions[0]) || !versions[0].is_latest)
+        return;
+    struct import_version null = versions[0];
+    bool is_only_latest = !versions[history->count - 1].is_latest;
+    size_t at = 0;
+    for (; at + 1 < history->count && !versions[at + 1].is_latest &&
+           versions[at + 1].mtime_ms < null.mtime_ms + is_only_latest;
+         at++)
+        versions[at] = versions[at + 1];
+    versions[at] = null;
+}
+
 /* Moves the first history of *from to *end, oldest version first. Returns the new end. */
 static struct import_history **complete(struct import_history **from, struct import_history **end)
 {
@@ -124,6 +141,7 @@ static struct import_history **complete(struct import_history **from, struct imp
         history->versions[i] = history->versions[history->count - 1 - i];
         history->versions[history->count - 1 - i] = newer;
     }
+    place_null_version(history);
     *from = history->next;
     history->next = NULL;
     *end = history;

@@ -20,7 +20,8 @@ struct import_history {
     struct text key;
     struct import_version *versions; /* oldest first */
     size_t count;
-    bool is_new; /* the target did not have the key when it was listed */
+    bool is_new;    /* the target did not have the key when it was listed */
+    bool is_repeat; /* the run may have seen the key before: only what is missing counts */
 };
 
 bool import_version_is_null(const struct import_version *version);

@@ -2,7 +2,6 @@
 
 #include "base/system/clock.h"
 #include "tools/catena/common/protection.h"
-#include "tools/catena/common/update.h"
 #include "tools/catena/import/import_attributes.h"
 #include "tools/catena/import/import_source.h"
 #include "tools/catena/import/import_transfer.h"
@@ -10,7 +9,7 @@
 
 struct recheck {
     struct import_worker *worker;
-    const struct import_copy *copy;
+    const struct catena_version_item *copy;
     struct import_line *line;
     struct import_attributes source;
     struct catena_info target;
@@ -75,24 +74,26 @@ static bool is_equal_with(const struct recheck *recheck, struct gw_tags tags)
     struct gw_meta meta = recheck->source.meta;
     uint8_t blob[GW_META_BYTES_MAX];
     char digest[IMPORT_DIGEST_SIZE];
+    char found[IMPORT_DIGEST_SIZE];
     size_t length = 0;
     meta.tags = tags;
     if (!gw_meta_encode(&meta, blob, &length))
         return false;
     import_attributes_digest(slice_of(blob, length), digest);
-    return strcmp(digest, recheck->copy->digest) == 0;
+    import_attributes_digest(slice_of(recheck->copy->meta, recheck->copy->meta_length), found);
+    return strcmp(digest, found) == 0;
 }
 
 static enum import_result update_metadata(struct recheck *recheck,
                                           const struct import_version *version,
                                           struct catena_version *place)
 {
-    const struct import_copy *copy = recheck->copy;
+    const struct catena_version_item *copy = recheck->copy;
     struct catena_protection protection = catena_info_protection(&recheck->target);
     struct gw_meta stored;
     if (is_equal_with(recheck, recheck->source.meta.tags))
         return IMPORT_OK;
-    if (import_copy_is_edited(copy))
+    if (import_attributes_are_edited(copy))
         return import_fail(recheck->worker, IMPORT_REFUSED,
                            "its metadata or tags differ from the source's, and are kept because "
                            "they were changed in the target");
@@ -114,17 +115,14 @@ static enum import_result update_metadata(struct recheck *recheck,
 
 enum import_result import_recheck(struct import_worker *worker,
                                   const struct import_version *version,
-                                  const struct import_copy *copy, struct catena_version *place,
-                                  struct import_line *line)
+                                  const struct catena_version_item *copy,
+                                  struct catena_version *place, struct import_line *line)
 {
     const struct import_bucket *bucket = worker->bucket;
     struct catena_op_options by_id = CATENA_OP_OPTIONS_INIT;
     by_id.id = copy->id;
     struct recheck recheck = {
-        .worker = worker,
-        .copy = copy,
-        .line = line,
-        .options = update_options(bucket->import->cli, bucket->name, worker->key, &by_id)};
+        .worker = worker, .copy = copy, .line = line, .options = import_options(worker, copy->id)};
     enum import_result result = import_source_head(worker, version);
     if (result == IMPORT_OK)
         result = import_attributes_read(worker, version, &recheck.source);

@@ -4,12 +4,12 @@
 #define CATENA_TOOLS_CATENA_IMPORT_RECHECK_H
 
 #include "tools/catena/import/import.h"
-#include "tools/catena/import/import_plan.h"
+#include "tools/catena/import/import_origin.h"
 
 /* *place and line: as for import_transfer(). Sets line->event if anything was changed. */
 enum import_result import_recheck(struct import_worker *worker,
                                   const struct import_version *version,
-                                  const struct import_copy *copy, struct catena_version *place,
-                                  struct import_line *line);
+                                  const struct catena_version_item *copy,
+                                  struct catena_version *place, struct import_line *line);
 
 #endif

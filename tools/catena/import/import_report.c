@@ -2,13 +2,12 @@
 
 #include <errno.h>
 #include <inttypes.h>
+#include <stdlib.h>
 #include <unistd.h>
 
 #include "tools/catena/common/preview.h"
 #include "tools/shared/escape.h"
 #include "tools/shared/json.h"
-
-enum { LOG_EVERY_MS = 10000 };
 
 static const char *const event_names[IMPORT_EVENTS] = {"imported", "present", "updated", "deleted",
                                                        "stale",    "note",    "problem"};
@@ -21,8 +20,7 @@ enum cli_exit import_report_open(struct import_report *report, struct cli *cli)
     *report = (struct import_report){.cli = cli, .file = path == NULL ? NULL : fopen(path, "we")};
     if (path != NULL && report->file == NULL)
         return cli_error(cli, CLI_FAILED, "cannot create the report %s: %s", path, strerror(errno));
-    (void)pthread_mutex_init(&report->lock, NULL);
-    progress_init(&report->progress, cli, "");
+    report->began_ms = clock_ms();
     return CLI_OK;
 }
 
@@ -67,7 +65,6 @@ static void print_line(struct import_report *report, const struct import_line *l
         name = event_names[line->event];
     if (name == NULL)
         return;
-    progress_clear(&report->progress);
     (void)fputs(name, stdout);
     print_after(" ", slice_of_text(line->bucket));
     if (line->key.length > 0)
@@ -81,7 +78,6 @@ static void print_line(struct import_report *report, const struct import_line *l
 
 void import_report_add(struct import_report *report, const struct import_line *line)
 {
-    (void)pthread_mutex_lock(&report->lock);
     report->counts[line->event]++;
     report->bytes += line->event == IMPORT_IMPORTED ? line->size : 0;
     report->unverified += line->verified != NULL && strcmp(line->verified, "size") == 0;
@@ -93,28 +89,38 @@ void import_report_add(struct import_report *report, const struct import_line *l
         print_line(report, line);
     if (line->text != NULL)
         (void)fflush(stdout);
-    (void)pthread_mutex_unlock(&report->lock);
 }
 
-void import_report_progress(struct import_report *report, const char *bucket)
+/* The texts of its line follow it. */
+struct letter {
+    struct import_report *report;
+    struct import_line line;
+};
+
+static void add_letter(const struct cli *cli, void *context)
 {
-    char what[200];
-    char amount[SHOW_SIZE];
-    uint64_t bytes = atomic_load(&report->received_bytes);
-    if (report->cli->is_json || preview_is_on(report->cli))
-        return;
-    (void)pthread_mutex_lock(&report->lock);
-    uint64_t elapsed_ms = progress_elapsed_ms(&report->progress);
-    report->progress.what =
-        text_format(what, sizeof what, "%s: %" PRIu64 " imported, %" PRIu64 " present", bucket,
-                    report->counts[IMPORT_IMPORTED], report->counts[IMPORT_PRESENT]);
-    progress_update(&report->progress, bytes, PROGRESS_UNKNOWN, 0);
-    report->progress.what = "";
-    if (!report->progress.is_shown && elapsed_ms - report->logged_ms >= LOG_EVERY_MS) {
-        report->logged_ms = elapsed_ms;
-        cli_note(report->cli, "%s, %s", what, show_bytes(bytes, amount));
-    }
-    (void)pthread_mutex_unlock(&report->lock);
+    struct letter *letter = context;
+    (void)cli;
+    import_report_add(letter->report, &letter->line);
+    free(letter);
+}
+
+void import_report_send(struct import_report *report, struct pool *pool,
+                        const struct import_line *line)
+{
+    size_t id_size = line->source_id != NULL ? strlen(line->source_id) + 1 : 0;
+    size_t text_size = line->text != NULL ? strlen(line->text) + 1 : 0;
+    struct letter *letter = cli_alloc(sizeof *letter + id_size + text_size + line->key.length);
+    char *room = (char *)(letter + 1);
+    *letter = (struct letter){report, *line};
+    if (line->source_id != NULL)
+        letter->line.source_id = memcpy(room, line->source_id, id_size);
+    if (line->text != NULL)
+        letter->line.text = memcpy(room + id_size, line->text, text_size);
+    if (line->key.length > 0)
+        letter->line.key.data =
+            memcpy(room + id_size + text_size, line->key.data, line->key.length);
+    pool_report(pool, add_letter, letter);
 }
 
 static void write_summary(FILE *out, const struct import_report *report, bool is_complete)
@@ -129,7 +135,7 @@ static void write_summary(FILE *out, const struct import_report *report, bool is
     json_number(&json, "problems", report->counts[IMPORT_PROBLEM]);
     json_number(&json, "verified_by_size_only", report->unverified);
     json_number(&json, "bytes", report->bytes);
-    json_number(&json, "elapsed_ms", progress_elapsed_ms(&report->progress));
+    json_number(&json, "elapsed_ms", clock_ms() - report->began_ms);
     json_finish(&json);
 }
 
@@ -171,8 +177,6 @@ enum cli_exit import_report_finish(struct import_report *report, enum cli_exit e
 {
     struct cli *cli = report->cli;
     bool is_complete = exit == CLI_OK && report->counts[IMPORT_PROBLEM] == 0;
-    progress_clear(&report->progress);
-    (void)pthread_mutex_destroy(&report->lock);
     if (!preview_is_on(cli))
         cli_done(cli, "%" PRIu64 " versions were imported", report->counts[IMPORT_IMPORTED]);
     if (cli->is_json)

@@ -1,14 +1,12 @@
 /* What an import prints, and its report file. Lines are written as they occur, so that nothing
- * accumulates in memory. Any thread. */
+ * accumulates in memory. Main thread, unless noted. */
 #ifndef CATENA_TOOLS_CATENA_IMPORT_REPORT_H
 #define CATENA_TOOLS_CATENA_IMPORT_REPORT_H
 
-#include <pthread.h>
-#include <stdatomic.h>
 #include <stdio.h>
 
 #include "base/slice.h"
-#include "tools/catena/common/progress.h"
+#include "tools/catena/common/pool.h"
 
 enum import_event {
     IMPORT_IMPORTED,
@@ -35,11 +33,8 @@ struct import_line {
 
 struct import_report {
     struct cli *cli;
-    atomic_uint_fast64_t received_bytes;
-    pthread_mutex_t lock; /* of all below, and of the standard streams */
     FILE *file;
-    struct progress progress;
-    uint64_t logged_ms;
+    uint64_t began_ms;
     uint64_t counts[IMPORT_EVENTS];
     uint64_t bytes;
     uint64_t unverified;
@@ -48,8 +43,9 @@ struct import_report {
 /* Prints the error. After CLI_OK, call import_report_finish(). */
 enum cli_exit import_report_open(struct import_report *report, struct cli *cli);
 void import_report_add(struct import_report *report, const struct import_line *line);
-/* Draws the progress line on a terminal, and otherwise prints one now and then. */
-void import_report_progress(struct import_report *report, const char *bucket);
+/* The same from any thread. It copies the line, but for the bucket and `verified`. */
+void import_report_send(struct import_report *report, struct pool *pool,
+                        const struct import_line *line);
 /* Prints the summary. exit: why the run stopped early, or CLI_OK. Returns the exit status. */
 enum cli_exit import_report_finish(struct import_report *report, enum cli_exit exit);
 

@@ -79,6 +79,25 @@ static enum import_result read_encryption(struct import_worker *worker)
     return IMPORT_OK;
 }
 
+/* They cost a request for each version, so they are read only where objects can have them. */
+static enum import_result decide_on_acls(struct import_worker *worker)
+{
+    struct slice document;
+    const struct import *import = worker->bucket->import;
+    if (!import->copies_settings || import->is_dry_run)
+        return IMPORT_OK;
+    enum import_result result =
+        import_source_document(worker, "ownershipControls", NULL, &document);
+    if (result == IMPORT_STOP)
+        return result;
+    const char *server = http_answer_field(&worker->s3.answer, "server");
+    bool has_none = server != NULL &&
+                    (strcmp(server, "MinIO") == 0 || (strcmp(server, "Catena") == 0 &&
+                                                      result == IMPORT_OK && document.length == 0));
+    worker->bucket->reads_acls = !has_none && !contains(document, ">BucketOwnerEnforced<");
+    return IMPORT_OK;
+}
+
 static enum import_result inspect_target(struct import_worker *worker)
 {
     struct import_bucket *bucket = worker->bucket;
@@ -253,6 +272,8 @@ enum import_result import_settings_begin(struct import_worker *worker)
         result = tolerate(worker, "object-lock", read_object_lock(worker));
     if (result == IMPORT_OK)
         result = read_encryption(worker);
+    if (result == IMPORT_OK)
+        result = decide_on_acls(worker);
     if (result == IMPORT_OK)
         result = inspect_target(worker);
     if (result == IMPORT_OK)

@@ -109,10 +109,10 @@ static enum import_result gone(struct import_worker *worker)
 enum import_result import_source_document(struct import_worker *worker, const char *name,
                                           const char *version_id, struct slice *ret_document)
 {
-    char query[40];
-    const struct s3_request request = {.method = "GET",
-                                       .query = text_format(query, sizeof query, "%s=", name)};
-    enum http_outcome outcome = call(worker, request, version_id);
+    char *query = cli_format("%s=", name);
+    enum http_outcome outcome =
+        call(worker, (struct s3_request){.method = "GET", .query = query}, version_id);
+    free(query);
     *ret_document = slice_of("", 0);
     if (is_success(worker, outcome)) {
         /* A server that does not know the sub-resource may answer with a listing. */
@@ -145,6 +145,21 @@ enum import_result import_source_find(struct import_worker *worker, const char *
     return is_missing(worker) ? gone(worker) : diagnose(worker, outcome);
 }
 
+static struct slice etag_of(const struct http_answer *answer)
+{
+    const char *etag = answer->etag + (answer->etag[0] == '"');
+    return slice_of(etag, strcspn(etag, "\""));
+}
+
+enum import_result import_source_current(struct import_worker *worker, struct slice *ret_etag)
+{
+    enum http_outcome outcome = call(worker, (struct s3_request){.method = "HEAD"}, "");
+    *ret_etag = etag_of(&worker->s3.answer);
+    if (has_status(worker, outcome, 404))
+        return gone(worker);
+    return is_success(worker, outcome) ? IMPORT_OK : diagnose(worker, outcome);
+}
+
 static bool content_length(const struct import_worker *worker, uint64_t *ret_length)
 {
     const char *text = http_answer_field(&worker->s3.answer, "content-length");
@@ -156,13 +171,12 @@ static enum import_result check_identity(struct import_worker *worker,
                                          const struct import_version *version, uint64_t offset)
 {
     const struct http_answer *answer = &worker->s3.answer;
-    const char *etag = answer->etag + (answer->etag[0] == '"');
+    struct slice etag = etag_of(answer);
     const char *id = http_answer_field(answer, "x-amz-version-id");
     uint64_t length = 0;
-    bool is_same =
-        (etag[0] == '\0' || version->etag[0] == '\0' ||
-         slice_equal(slice_of(etag, strcspn(etag, "\"")), slice_of_text(version->etag))) &&
-        (!content_length(worker, &length) || length == version->size - offset);
+    bool is_same = (etag.length == 0 || version->etag[0] == '\0' ||
+                    slice_equal(etag, slice_of_text(version->etag))) &&
+                   (!content_length(worker, &length) || length == version->size - offset);
     if (import_version_is_null(version))
         return is_same ? IMPORT_OK : gone(worker);
     if (is_same && (id == NULL || strcmp(id, version->id) == 0))
@@ -257,8 +271,7 @@ static enum import_result receive(struct import_download *download)
             return result;
         if (http_read(&worker->s3.http, &download->unread) && download->unread.length > 0) {
             download->received += download->unread.length;
-            (void)atomic_fetch_add(&worker->bucket->import->report.received_bytes,
-                                   download->unread.length);
+            worker->bucket->pool.bytes += download->unread.length;
             return IMPORT_OK;
         }
     }

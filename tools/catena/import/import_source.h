@@ -22,6 +22,9 @@ enum import_result import_source_head(struct import_worker *worker,
 /* IMPORT_GONE only if the source states that it has no such version or delete marker. An empty id
  * means the newest. */
 enum import_result import_source_find(struct import_worker *worker, const char *version_id);
+/* HEAD of the key's current object; IMPORT_GONE: it has none. *ret_etag is valid until the next
+ * request. */
+enum import_result import_source_current(struct import_worker *worker, struct slice *ret_etag);
 
 /* The sizes of the parts of a multipart object; the caller frees them. *ret_count is 0 for other
  * objects, and if the source does not reveal them. */

@@ -1,11 +1,10 @@
 #include "tools/catena/import/import_transfer.h"
 
 #include <stdlib.h>
+#include <sys/random.h>
 
-#include "tools/catena/common/update.h"
 #include "tools/catena/import/import_attributes.h"
 #include "tools/catena/import/import_encryption.h"
-#include "tools/catena/import/import_sink.h"
 #include "tools/catena/import/import_source.h"
 #include "tools/catena/import/import_verify.h"
 
@@ -13,28 +12,90 @@ struct transfer {
     struct import_worker *worker;
     const struct import_version *version;
     uint64_t *part_sizes;
+    uint32_t part_count; /* 0: the value is read as one part, and stored whole */
     struct import_attributes attributes;
     struct import_download download;
     struct import_verifier verifier;
-    struct import_sink sink;
     const char *verified;
+    struct catena_put_stream *staged;
+    /* The part that is being read. */
+    bool is_in_part;
+    uint64_t left;
+    enum import_result result;
+    /* Encryption. */
+    bool encrypts;
+    struct sealed sealed;
+    uint8_t data_key[SEAL_KEY_BYTES];
+    struct seal_writer *writer; /* of the part */
+    bool is_sealing;            /* it has not given its last bytes yet */
+    struct slice plain;         /* what the writer has not taken yet */
 };
 
-static enum import_result copy_part(struct transfer *transfer, uint64_t size)
+static void fill_random(uint8_t *bytes, size_t length)
 {
-    enum import_result result = import_sink_begin_part(&transfer->sink, size);
-    while (result == IMPORT_OK && size > 0) {
-        struct slice bytes;
-        result = import_download_read(&transfer->download, size, &bytes);
-        if (result != IMPORT_OK)
-            return result;
+    if (getrandom(bytes, length, 0) != (ssize_t)length)
+        abort(); /* requests of up to 256 bytes do not fail */
+}
+
+static void begin_part(struct transfer *transfer, uint32_t number)
+{
+    uint8_t nonce[SEAL_NONCE_BYTES];
+    transfer->is_in_part = true;
+    transfer->left =
+        transfer->part_count > 0 ? transfer->part_sizes[number - 1] : transfer->version->size;
+    if (!transfer->encrypts)
+        return;
+    fill_random(nonce, sizeof nonce);
+    seal_writer_free(transfer->writer);
+    transfer->writer = seal_writer_new(transfer->data_key, nonce);
+    transfer->is_sealing = true;
+    sealed_add(&transfer->sealed, transfer->left);
+}
+
+/* The next bytes of the part as they are to be stored; none at its end, or after a failure. */
+static struct slice next_bytes(struct transfer *transfer)
+{
+    struct slice bytes = {0};
+    while (transfer->plain.length > 0 || transfer->left > 0) {
+        if (transfer->plain.length > 0 && seal_write(transfer->writer, &transfer->plain, &bytes))
+            return bytes;
+        if (transfer->left == 0)
+            break;
+        transfer->result = import_download_read(&transfer->download, transfer->left, &bytes);
+        if (transfer->result != IMPORT_OK)
+            return (struct slice){0};
         import_verifier_update(&transfer->verifier, bytes);
-        result = import_sink_write(&transfer->sink, bytes);
-        size -= bytes.length;
+        transfer->left -= bytes.length;
+        if (!transfer->encrypts)
+            return bytes;
+        transfer->plain = bytes;
     }
-    import_verifier_end_part(&transfer->verifier);
-    return result == IMPORT_OK ? import_sink_end_part(&transfer->sink, transfer->verifier.part)
-                               : result;
+    bytes = transfer->is_sealing ? seal_end(transfer->writer) : (struct slice){0};
+    transfer->is_sealing = false;
+    return bytes;
+}
+
+/* The `read` of catena_stage(). */
+static enum catena_status read_part(void *context, struct catena_part *part, const void **ret_bytes,
+                                    size_t *ret_length)
+{
+    struct transfer *transfer = context;
+    if (!transfer->is_in_part)
+        begin_part(transfer, part->number);
+    struct slice bytes = next_bytes(transfer);
+    *ret_bytes = bytes.data;
+    *ret_length = bytes.length;
+    if (transfer->result != IMPORT_OK)
+        return CATENA_CANCELLED;
+    if (bytes.length == 0) {
+        _Static_assert(GW_PART_BLOB_MAX <= sizeof part->meta, "a part has room for its digests");
+        import_verifier_end_part(&transfer->verifier);
+        struct gw_part digests = transfer->verifier.part;
+        digests.is_sealed = transfer->encrypts;
+        part->meta_length = gw_part_encode(&digests, part->meta);
+        transfer->is_in_part = false;
+    }
+    return CATENA_OK;
 }
 
 static enum import_result verify(struct transfer *transfer)
@@ -62,13 +123,28 @@ static enum import_result verify(struct transfer *transfer)
 
 static enum import_result copy_bytes(struct transfer *transfer)
 {
-    uint32_t count = transfer->sink.part_count;
-    import_verifier_begin(&transfer->verifier, &transfer->attributes.meta, count > 0);
-    enum import_result result = import_sink_open(&transfer->sink);
-    if (result == IMPORT_OK && count == 0)
-        result = copy_part(transfer, transfer->version->size);
-    for (uint32_t i = 0; result == IMPORT_OK && i < count; i++)
-        result = copy_part(transfer, transfer->part_sizes[i]);
+    struct import_worker *worker = transfer->worker;
+    const struct import_bucket *bucket = worker->bucket;
+    const struct catena_key key = {bucket->name, worker->key.data, worker->key.length};
+    struct catena_stage_source source = {.struct_size = sizeof source,
+                                         .read = read_part,
+                                         .part_count = transfer->part_count,
+                                         .context = transfer,
+                                         .label = bucket->id_prefix};
+    if (transfer->encrypts) {
+        const uint8_t *master_key = key_ring_key(bucket->import->ring, 0);
+        fill_random(transfer->data_key, sizeof transfer->data_key);
+        transfer->sealed.by = SEALED_BY_MASTER;
+        seal_key_id(master_key, transfer->sealed.key_id);
+        seal_wrap(master_key, transfer->data_key, transfer->sealed.wrapped);
+    }
+    import_verifier_begin(&transfer->verifier, &transfer->attributes.meta, source.part_count > 0);
+    enum catena_status status =
+        catena_stage(import_client(worker), &source, &key, NULL, &transfer->staged);
+    enum import_result result =
+        transfer->result != IMPORT_OK ? transfer->result : import_status(worker, status);
+    seal_writer_free(transfer->writer);
+    explicit_bzero(transfer->data_key, sizeof transfer->data_key);
     if (result == IMPORT_OK)
         result = import_download_end(&transfer->download);
     if (result == IMPORT_OK)
@@ -81,23 +157,22 @@ static enum import_result stage(struct transfer *transfer)
 {
     struct import_worker *worker = transfer->worker;
     struct import_attributes *attributes = &transfer->attributes;
-    struct import_sink *sink = &transfer->sink;
     bool must_encrypt = false;
-    enum import_result result =
-        import_source_parts(worker, transfer->version, &transfer->part_sizes, &sink->part_count);
+    enum import_result result = import_source_parts(worker, transfer->version,
+                                                    &transfer->part_sizes, &transfer->part_count);
     if (result == IMPORT_OK)
         result = import_download_open(&transfer->download);
     if (result == IMPORT_OK)
         result = import_attributes_read(worker, transfer->version, attributes);
     if (result == IMPORT_OK)
-        result = import_encryption_decide(worker, attributes->is_encrypted, &sink->encrypts);
+        result = import_encryption_decide(worker, attributes->is_encrypted, &transfer->encrypts);
     if (result == IMPORT_OK)
         result = copy_bytes(transfer);
     /* Not every server counts the tags in its answer. */
     if (result == IMPORT_OK && (attributes->has_tags || worker->bucket->import->rechecks))
         result = import_attributes_fetch_tags(worker, transfer->version, attributes);
-    if (sink->encrypts)
-        gw_meta_take_sealed(&attributes->meta, &sink->sealed);
+    if (transfer->encrypts)
+        gw_meta_take_sealed(&attributes->meta, &transfer->sealed);
     else if (result == IMPORT_OK)
         result = import_encryption_decide(worker, attributes->is_encrypted, &must_encrypt);
     if (result == IMPORT_OK && must_encrypt)
@@ -111,8 +186,7 @@ static enum import_result publish(struct transfer *transfer, struct catena_versi
     struct import_worker *worker = transfer->worker;
     const struct import_bucket *bucket = worker->bucket;
     const struct import_version *version = transfer->version;
-    struct catena_op_options options =
-        update_options(bucket->import->cli, bucket->name, worker->key, NULL);
+    struct catena_op_options options = import_options(worker, (struct catena_version){0});
     uint8_t blob[GW_META_BYTES_MAX];
     char digest[IMPORT_DIGEST_SIZE];
     struct text source_id = {0};
@@ -134,14 +208,16 @@ static enum import_result publish(struct transfer *transfer, struct catena_versi
     options.imported = &imported;
     if (gw_protection_is_set(&transfer->attributes.protection))
         options.protection = &transfer->attributes.protection;
-    if (version->is_marker)
-        result = import_status(worker,
-                               catena_delete(import_client(worker), bucket->name, worker->key.data,
-                                             worker->key.length, &options, ret_info));
-    else
-        result = import_sink_publish(&transfer->sink, &options, ret_info);
+    enum catena_status status =
+        version->is_marker ? catena_delete(import_client(worker), bucket->name, worker->key.data,
+                                           worker->key.length, &options, ret_info)
+                           : catena_put_stream_set_options(transfer->staged, &options);
+    if (status == CATENA_OK && !version->is_marker) {
+        status = catena_put_stream_commit(transfer->staged, ret_info);
+        transfer->staged = NULL;
+    }
     text_release(&source_id);
-    return result;
+    return import_status(worker, status);
 }
 
 enum import_result import_transfer(struct import_worker *worker,
@@ -149,10 +225,8 @@ enum import_result import_transfer(struct import_worker *worker,
                                    struct catena_version *place, struct import_line *line)
 {
     struct catena_info info = {0};
-    struct transfer transfer = {.worker = worker,
-                                .version = version,
-                                .download = {.worker = worker, .version = version},
-                                .sink.worker = worker};
+    struct transfer transfer = {
+        .worker = worker, .version = version, .download = {.worker = worker, .version = version}};
     if (version->mtime_ms == 0)
         return import_fail(worker, IMPORT_REFUSED, "the source lists no valid modification time");
     if (worker->bucket->import->is_dry_run)
@@ -166,7 +240,7 @@ enum import_result import_transfer(struct import_worker *worker,
         line->verified = transfer.verified;
     }
     catena_info_release(&info);
-    import_sink_release(&transfer.sink);
+    catena_put_stream_abort(transfer.staged);
     gw_meta_release(&transfer.attributes.meta);
     free(transfer.part_sizes);
     return result;
