@@ -38,3 +38,10 @@ uint64_t peers_returned(const struct peers *peers, uint32_t node, uint64_t conn,
     (void)type;
     return 0;
 }
+
+bool peers_is_remote(const struct peers *peers, uint32_t node)
+{
+    (void)peers;
+    (void)node;
+    return false;
+}
