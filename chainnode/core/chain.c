@@ -45,7 +45,7 @@ void cn_chain_free(struct cn_core *core, struct cn_chain *chain)
     cn_lost_records_free(chain);
     cn_lost_ranges_end_epoch(chain);
     cn_losses_release(&chain->losses);
-    mem_free(chain->twin);
+    cn_twin_free(chain->twin);
     mem_free(chain->sweep);
     map_release(&chain->sessions);
     mem_free(chain);

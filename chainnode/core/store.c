@@ -133,6 +133,8 @@ static void apply(struct cn_core *core, struct cn_chain *chain, struct cn_entry 
         chain->proof.is_rotten = chain->proof.is_lossy = true;
     core->repair.has_skipped = false;
     cn_key_log_applied(core, chain, entry, batch, from);
+    if (chain->twin != NULL)
+        cn_twin_note_takeover(chain->twin, entry);
     cn_twin_follow(core, chain, &entry->update, batch, from);
 }
 
@@ -155,7 +157,7 @@ static bool write_chain(struct cn_core *core, struct cn_chain *chain, struct kv_
     is_sync = is_sync || (is_applying && chain->row.frozen); /* R49 */
     while (chain->apply_emitted < limit && !core->is_dead) {
         struct cn_entry *entry = cn_entry_at(chain, chain->apply_emitted + 1);
-        if (cn_drop_kept_must_wait(chain, &entry->update) ||
+        if (cn_kept_must_wait(core, chain, &entry->update) ||
             cn_loss_must_wait(chain, &entry->update))
             break;
         chain->apply_emitted++;

@@ -2,6 +2,7 @@
 
 #include "base/bytes.h"
 #include "chainnode/core/chunks/attempts.h"
+#include "chainnode/core/chunks/references.h"
 #include "chainnode/core/chunks/upload_state.h"
 #include "chainnode/core/format/rows_codec.h"
 #include "chainnode/core/state/effects.h"
@@ -51,6 +52,28 @@ void cn_purges_forget(struct cn_core *core, uint32_t chain)
 {
     forget(&core->purges, chain);
     forget(&core->coding.held_purges, chain);
+}
+
+static void revoke_in(struct list_node *purges, uint32_t chain, const struct cn_object_state *value,
+                      struct kv_batch *batch)
+{
+    LIST_FOREACH_SAFE (node, purges) {
+        struct cn_purge *purge = CONTAINER_OF(node, struct cn_purge, node);
+        struct cn_references references = cn_references_of_value(value);
+        if (purge->chain != chain || !cn_references_find(&references, purge->upload))
+            continue;
+        struct cn_key key = cn_key_upload(chain, purge->upload);
+        kv_batch_delete(batch, CN_FAMILY_PURGE, cn_key_slice(&key));
+        list_remove(&purge->node);
+        mem_free(purge);
+    }
+}
+
+void cn_purges_revoke(struct cn_core *core, uint32_t chain, const struct cn_object_state *value,
+                      struct kv_batch *batch)
+{
+    revoke_in(&core->purges, chain, value, batch);
+    revoke_in(&core->coding.held_purges, chain, value, batch);
 }
 
 void cn_purge_resume(struct cn_core *core, struct cn_purge *purge)
@@ -105,12 +128,14 @@ static bool is_open_again(struct cn_core *core, const struct cn_purge *purge)
 /* Pending rows only name their chunks (D3), and have to be readable until they are applied: this
  * disk may have to start its chain again (R33). A copy brings orders to purge that are ahead of
  * what was applied here, and without a role nobody knows what is pending.
- * While the chain is copied, the copy decides what is here. */
+ * While the chain is copied, the copy decides what is here. Until the entries have caught up with
+ * it, a restore among them may still withdraw the order (R178). */
 static bool may_purge(const struct cn_chain *chain, const struct cn_purge *purge)
 {
     return chain == NULL || PLANTED(D3_PURGED_AHEAD) ||
            ((cn_is_serving(chain) || chain->target.is_last_received) &&
-            purge->lsn <= chain->settled.lsn);
+            purge->lsn <= chain->settled.lsn &&
+            (chain->content.copied_lsn <= chain->settled.lsn || PLANTED(R178_PURGED_EARLY)));
 }
 
 /* R99: the PURGE record is what tells a head, now or after a failover, that fragments have to go.

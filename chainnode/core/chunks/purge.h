@@ -12,6 +12,9 @@ void cn_purge_add(struct cn_core *core, uint32_t chain, struct id128 id, uint64_
 bool cn_purge_adopt(struct cn_core *core, struct slice key, struct slice value);
 /* Deletes the chunks of an upload that was never published, and so has no readers. */
 void cn_purge_now(uint32_t chain, struct id128 upload, struct kv_batch *batch);
+/* Withdraws the orders for the uploads of this value, with their PURGE records (R178). */
+void cn_purges_revoke(struct cn_core *core, uint32_t chain, const struct cn_object_state *value,
+                      struct kv_batch *batch);
 /* Drops the orders of a chain whose records are deleted or replaced as a whole. */
 void cn_purges_forget(struct cn_core *core, uint32_t chain);
 void cn_purges_free(struct cn_core *core);

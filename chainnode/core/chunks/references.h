@@ -8,9 +8,9 @@
  *   OBJECTS   an object or a version: one upload, or one for each part of its manifest
  *
  * An upload belongs to one value of one key. It moves from record to record as a whole: when it is
- * published, when its object gets new metadata, when the object is appended to (R58), and when a
- * snapshot keeps it (R89). So the entry that drops the value drops the last reference, and nothing
- * is counted (release.h). */
+ * published, when its object gets new metadata, when the object is appended to (R58), when a
+ * snapshot keeps it (R89), and when a restore takes it back (R177). So the entry that drops the
+ * value drops the last reference, and nothing is counted (release.h). */
 #ifndef CATENA_CHAINNODE_CORE_CHUNKS_REFERENCES_H
 #define CATENA_CHAINNODE_CORE_CHUNKS_REFERENCES_H
 

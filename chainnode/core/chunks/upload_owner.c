@@ -6,6 +6,7 @@
 #include "chainnode/core/format/rows_multi.h"
 #include "chainnode/core/format/rows_version.h"
 #include "chainnode/core/state/effects.h"
+#include "chainnode/core/state/index.h"
 #include "chainnode/core/state/losses.h"
 
 /* Of one kind and key. It bounds the time of a step. Versions are scanned newest first. */
@@ -68,7 +69,8 @@ static bool may_be_kept(struct cn_core *core, struct cn_key first, struct cn_key
                      cn_key_kept(cn_key_slice(&last), CN_ENDED_LAST), search);
 }
 
-/* In the order in which references move, because batches are stored meanwhile. */
+/* In the order in which references move, because batches are stored meanwhile. Only a restore
+ * moves them back (R178). */
 static bool may_be_in_objects(struct cn_core *core, const struct cn_chain *chain, uint64_t bucket,
                               struct slice key, struct search *search)
 {
@@ -78,7 +80,8 @@ static bool may_be_in_objects(struct cn_core *core, const struct cn_chain *chain
     return may_be_in(core, CN_FAMILY_OBJECTS, object, object, search) ||
            may_be_in(core, CN_FAMILY_OBJECTS, versions, versions_end, search) ||
            may_be_kept(core, object, object, search) ||
-           may_be_kept(core, versions, versions_end, search);
+           may_be_kept(core, versions, versions_end, search) ||
+           cn_index_has_takeover(core, chain, bucket, key, chain->apply_emitted);
 }
 
 bool cn_upload_may_be_published(struct cn_core *core, const struct cn_chain *chain, uint64_t bucket,

@@ -216,7 +216,8 @@ static size_t read_version(struct slice value, struct cn_object_row *row)
         return 0;
     const uint8_t *in = value.data + head;
     size_t more = (size_t)in[0] << 8 | in[1];
-    row->kind = in[2];
+    row->kind = in[2] & (uint8_t)~CN_KEPT_MARKS;
+    row->marks = in[2] & CN_KEPT_MARKS;
     row->made = get_origin(in + 3);
     if (more >= OBJECT_MORE_BYTES + OBJECT_PROTECTION_BYTES &&
         value.length >= head + OBJECT_MORE_HEAD + more) {
@@ -236,6 +237,7 @@ static size_t read_version(struct slice value, struct cn_object_row *row)
             row->born = get_origin(row->source_id.data - OBJECT_BORN_BYTES);
         is_sound = is_sound || row->kind == 0 || (has_born && row->kind == CN_VERSION_SHOWN);
     }
+    is_sound = is_sound && (row->marks == 0 || value.data[0] == FORMAT_BORN);
     return is_sound && more >= OBJECT_MORE_BYTES ? head + OBJECT_MORE_HEAD + more : 0;
 }
 
@@ -263,6 +265,7 @@ bool cn_object_row_decode(struct slice value, struct cn_object_row *ret_row)
         .meta = slice_of(value.data + fixed, meta),
         .value_offset = fixed + (size_t)meta,
         .kind = version.kind,
+        .marks = version.marks,
         .made = version.made,
         .protection = version.protection,
         .retain_ms = version.retain_ms,
@@ -373,7 +376,7 @@ void cn_inline_row_put(struct kv_batch *batch, const struct cn_key *key,
 /* The oldest format that can hold the row. */
 static uint8_t format_for(const struct cn_object_row *row)
 {
-    if (!origin_is_none(row->born) || row->kind == CN_VERSION_SHOWN)
+    if (!origin_is_none(row->born) || row->kind == CN_VERSION_SHOWN || row->marks != 0)
         return FORMAT_BORN;
     if (row->source_id.length > 0)
         return FORMAT_IMPORTED;
@@ -407,7 +410,7 @@ void cn_version_row_put(struct kv_batch *batch, const struct cn_key *key,
                   (format == FORMAT_BORN ? OBJECT_BORN_BYTES : 0);
     out[0] = (uint8_t)(more >> 8);
     out[1] = (uint8_t)more;
-    out[2] = row->kind;
+    out[2] = row->kind | row->marks;
     put_origin(out + 3, row->made);
     out += OBJECT_MORE_HEAD + OBJECT_MORE_BYTES;
     if (has_protection) {

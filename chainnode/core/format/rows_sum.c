@@ -159,7 +159,8 @@ bool cn_row_sum(uint64_t seed, unsigned family, struct slice key, struct slice v
         if (!cn_object_row_decode(value, &row))
             return false;
         bool is_shown = (row.kind & CN_VERSION_SHOWN) != 0; /* its bytes are another row's */
-        *ret_row = (struct cn_row_facts){row.version, row.checksum, is_shown ? 0 : row.size};
+        *ret_row = (struct cn_row_facts){row.version, cn_summed_checksum(row.checksum, row.marks),
+                                         is_shown ? 0 : row.size};
     } else {
         struct cn_multi_key name;
         struct cn_multi_row upload;

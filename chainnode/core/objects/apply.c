@@ -265,6 +265,8 @@ static void apply_put(struct cn_core *core, struct cn_chain *chain, const struct
                       struct kv_batch *batch)
 {
     delete_upload_record(entry, batch);
+    if (cn_update_takes_over(&entry->update))
+        cn_apply_takeover(core, chain, entry, batch);
     if (cn_update_has_version(&entry->update))
         cn_apply_version(core, chain, entry, batch);
     else

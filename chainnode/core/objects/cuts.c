@@ -1,5 +1,6 @@
 #include "chainnode/core/objects/cuts.h"
 
+#include "base/features.h"
 #include "chainnode/core/integrity/proof.h"
 #include "chainnode/core/objects/object.h"
 #include "chainnode/core/objects/snapshot_losses.h"
@@ -7,6 +8,7 @@
 #include "chainnode/core/state/keys.h"
 #include "chainnode/core/state/state.h"
 #include "chainnode/core/types/spaces.h"
+#include "wire/claims.h"
 #include "wire/generation.h"
 
 enum { CACHED_MAX = 1024 }; /* buckets for each chain */
@@ -110,6 +112,21 @@ struct origin cn_cut_in_force(struct cn_core *core, struct cn_chain *chain, uint
     return (struct origin){chain->epoch, chain->applied.lsn + 1};
 }
 
+/* A token ends with the LSN of the entry that granted the lock (R57). */
+bool cn_is_ephemeral_since(struct cn_core *core, const struct cn_chain *chain, uint64_t bucket,
+                           struct slice key, struct origin cut)
+{
+    struct cn_object_state lock;
+    struct wire_claim first;
+    /* Requests for the lock deal with errors. */
+    (void)cn_object_state(core, chain, cn_in_space(CN_SPACE_LOCKS, bucket), key, UINT64_MAX, &lock);
+    struct slice claims = buf_slice(lock.payload);
+    bool is_ephemeral = wire_claim_next(&claims, &first) &&
+                        (first.flags & WIRE_CLAIM_EPHEMERAL) != 0 && first.token.lsn < cut.lsn;
+    cn_object_state_release(&lock);
+    return is_ephemeral;
+}
+
 static struct cn_value *value_of(struct cn_update *update)
 {
     if (update->kind == WIRE_ENTRY_PUT)
@@ -127,6 +144,10 @@ void cn_cut_stamp(struct cn_core *core, struct cn_chain *chain, struct cn_update
     /* The other half of a split keeps the records of its own keys (R50). */
     if (!origin_is_none(update->cut) && !cn_has_key(core, chain, update->bucket, update->key))
         update->cut = (struct origin){0};
+    update->ends_ephemeral =
+        !origin_is_none(update->cut) && core->features >= FEATURES_TAKEOVER &&
+        cn_update_has(update, CN_CHANGES_KEY) &&
+        cn_is_ephemeral_since(core, chain, update->bucket, update->key, update->cut);
     struct cn_value *value = value_of(update);
     if (value != NULL &&
         (origin_compare(value->born, update->cut) > 0 || PLANTED(R89_BIRTH_FORGOTTEN)))

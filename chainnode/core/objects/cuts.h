@@ -27,7 +27,11 @@ void cn_cuts_end_epoch(struct cn_chain *chain);
 
 /* Records of the bucket from before this position have to be kept; none: no record has. */
 struct origin cn_cut_in_force(struct cn_core *core, struct cn_chain *chain, uint64_t bucket);
-/* Sets `cut` in an update that is about to be ordered, and clears a `born` that no cut needs. */
+/* Whether the key's lock has a holder from before the cut, with which the object ends (R179). */
+bool cn_is_ephemeral_since(struct cn_core *core, const struct cn_chain *chain, uint64_t bucket,
+                           struct slice key, struct origin cut);
+/* Sets `cut` and `ends_ephemeral` in an update that is about to be ordered, and clears a `born`
+ * that no cut needs. */
 void cn_cut_stamp(struct cn_core *core, struct cn_chain *chain, struct cn_update *update);
 
 #endif

@@ -1,5 +1,6 @@
 #include "chainnode/core/objects/kept.h"
 
+#include "chainnode/core/chunks/purge.h"
 #include "chainnode/core/chunks/references.h"
 #include "chainnode/core/chunks/release.h"
 #include "chainnode/core/format/kept_key.h"
@@ -10,6 +11,7 @@
 #include "chainnode/core/objects/versions.h"
 #include "chainnode/core/replica/rotten.h"
 #include "chainnode/core/state/effects.h"
+#include "chainnode/core/state/index.h"
 #include "chainnode/core/state/skip_corrupt.h"
 #include "chainnode/core/state/state.h"
 #include "wire/version_id.h"
@@ -58,6 +60,8 @@ bool cn_keep(struct cn_core *core, struct cn_chain *chain, const struct cn_updat
     struct cn_object_state kept = *before;
     if (!is_last)
         kept.kind |= CN_VERSION_SHOWN;
+    if (update->ends_ephemeral)
+        kept.marks |= CN_KEPT_EPHEMERAL;
     struct cn_row_facts facts = cn_facts_of(&kept);
     cn_object_state_put(batch, &kept_key, &kept);
     cn_content_row(core, chain, CN_FAMILY_OBJECTS, &kept_key, &facts, true);
@@ -107,15 +111,38 @@ struct cn_update cn_drop_kept_of(const struct cn_object_key *key)
                               .drop_kept = {.id = key->id, .ended = key->ended}};
 }
 
+static struct cn_kept_name name_in(const struct cn_update *update)
+{
+    if (update->kind == WIRE_ENTRY_PUT)
+        return update->put.taken;
+    return (struct cn_kept_name){update->drop_kept.id, update->drop_kept.ended};
+}
+
+static struct cn_key key_in(const struct cn_chain *chain, const struct cn_update *update)
+{
+    struct cn_kept_name name = name_in(update);
+    struct cn_key current = origin_is_none(name.id)
+                                ? cn_key_object(chain->id, update->bucket, update->key)
+                                : cn_key_version(chain->id, update->bucket, update->key, name.id);
+    return cn_key_kept(cn_key_slice(&current), name.ended);
+}
+
+bool cn_kept_is_unstored(const struct cn_core *core, const struct cn_chain *chain,
+                         const struct cn_update *update)
+{
+    if (chain->apply_emitted <= chain->settled.lsn)
+        return false;
+    return (name_in(update).ended.lsn > chain->settled.lsn &&
+            !PLANTED(R92_DROPPED_BEFORE_STORED)) ||
+           (cn_index_has_takeover(core, chain, update->bucket, update->key, chain->apply_emitted) &&
+            !PLANTED(R177_APPLIED_BEFORE_STORED));
+}
+
 void cn_apply_drop_kept(struct cn_core *core, struct cn_chain *chain, const struct cn_entry *entry,
                         struct kv_batch *batch)
 {
     const struct cn_update *update = &entry->update;
-    const struct cn_drop_kept_body *drop = &update->drop_kept;
-    struct cn_key current = origin_is_none(drop->id)
-                                ? cn_key_object(chain->id, update->bucket, update->key)
-                                : cn_key_version(chain->id, update->bucket, update->key, drop->id);
-    struct cn_key key = cn_key_kept(cn_key_slice(&current), drop->ended);
+    struct cn_key key = key_in(chain, update);
     if (!cn_content_has(chain, CN_FAMILY_OBJECTS, cn_key_slice(&key)))
         return;
     struct cn_object_state kept;
@@ -127,7 +154,59 @@ void cn_apply_drop_kept(struct cn_core *core, struct cn_chain *chain, const stru
         return;
     struct cn_row_facts facts = cn_facts_of(&kept);
     cn_content_row(core, chain, CN_FAMILY_OBJECTS, &key, &facts, false);
-    if ((kept.kind & CN_VERSION_SHOWN) == 0 || PLANTED(R92_SHARED_CHUNKS_RELEASED))
+    bool is_owner = (kept.kind & CN_VERSION_SHOWN) == 0 && !update->drop_kept.spares_chunks;
+    if (is_owner || PLANTED(R92_SHARED_CHUNKS_RELEASED))
         cn_release_value(core, update, &kept, batch);
+    cn_object_state_release(&kept);
+}
+
+/* An inline value is written again with its record. The entry has the same bytes, unless they were
+ * corrupt at a start. */
+static void give_away(struct cn_core *core, struct cn_chain *chain, const struct cn_entry *entry,
+                      const struct cn_key *key, struct cn_object_state *kept,
+                      struct kv_batch *batch)
+{
+    struct cn_row_facts facts = cn_facts_of(kept);
+    cn_content_row(core, chain, CN_FAMILY_OBJECTS, key, &facts, false);
+    struct cn_object_state given = *kept;
+    struct buf *whole = NULL;
+    if (cn_object_state_lacks_value(kept) && entry->refs.value->size == kept->size)
+        given.payload = entry->payload;
+    if (cn_object_state_lacks_value(&given) &&
+        kv_get(&core->kv, CN_FAMILY_OBJECTS, cn_key_slice(key), &whole) == ERR_OK &&
+        whole != NULL) {
+        buf_unref(kept->payload);
+        kept->payload = buf_view(whole, kept->row->length, whole->length - kept->row->length);
+        given.payload = kept->payload;
+    }
+    given.kind |= CN_VERSION_SHOWN;
+    given.marks |= CN_KEPT_GIVEN;
+    cn_object_state_put(batch, key, &given);
+    facts = cn_facts_of(&given);
+    cn_content_row(core, chain, CN_FAMILY_OBJECTS, key, &facts, true);
+    buf_unref(whole);
+}
+
+void cn_apply_takeover(struct cn_core *core, struct cn_chain *chain, const struct cn_entry *entry,
+                       struct kv_batch *batch)
+{
+    /* R178: a joiner's current records may be from before this entry, and its kept ones from after
+     * it. It has then found no owner for the chunks of an earlier entry, and released them. If they
+     * are really to go, this entry or a later one releases them again. */
+    if (chain->role == CN_ROLE_JOINER && !PLANTED(R178_RELEASE_STAYS)) {
+        struct cn_object_state value;
+        cn_object_state_of(entry, &value);
+        cn_purges_revoke(core, chain->id, &value, batch);
+        cn_object_state_release(&value);
+    }
+    struct cn_key key = key_in(chain, &entry->update);
+    if (!cn_content_has(chain, CN_FAMILY_OBJECTS, cn_key_slice(&key)) || PLANTED(R177_OWNER_STAYS))
+        return;
+    struct cn_object_state kept;
+    enum err err = read_kept(core, &key, &kept);
+    if (err != ERR_OK)
+        cn_disk_failed(core, err);
+    if (kept.exists && (kept.kind & CN_VERSION_SHOWN) == 0) /* else a range was newer (R25) */
+        give_away(core, chain, entry, &key, &kept, batch);
     cn_object_state_release(&kept);
 }

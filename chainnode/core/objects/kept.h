@@ -1,8 +1,9 @@
-/* Kept records (R89): what the entry that ends a record leaves behind for snapshots, and the entry
- * that deletes it again (R92).
+/* Kept records (R89): what the entry that ends a record leaves behind for snapshots, and the
+ * entries that delete it again (R92) or take its value over (R177).
  *
  * A kept record has the form of the record that it was. It has CN_VERSION_SHOWN unless it is the
- * last record of its value. So each upload still has exactly one owner (chunks/references.h). */
+ * last record of its value, and no restore has continued that. So each upload still has exactly one
+ * owner (chunks/references.h). */
 #ifndef CATENA_CHAINNODE_CORE_OBJECTS_KEPT_H
 #define CATENA_CHAINNODE_CORE_OBJECTS_KEPT_H
 
@@ -24,14 +25,20 @@ struct cn_update cn_drop_kept_of(const struct cn_object_key *key);
 void cn_apply_drop_kept(struct cn_core *core, struct cn_chain *chain, const struct cn_entry *entry,
                         struct kv_batch *batch);
 
-/* A kept record is read from the store when it is deleted, so the batch that wrote it has to be
- * stored first. */
-static inline bool cn_drop_kept_must_wait(const struct cn_chain *chain,
-                                          const struct cn_update *update)
+/* Called before the rest of a PUT that takes a value over: its kept record owns it no more. */
+void cn_apply_takeover(struct cn_core *core, struct cn_chain *chain, const struct cn_entry *entry,
+                       struct kv_batch *batch);
+
+/* A kept record is read from the store when it is deleted or gives its value away, so the batch
+ * that wrote it last has to be stored first. */
+bool cn_kept_is_unstored(const struct cn_core *core, const struct cn_chain *chain,
+                         const struct cn_update *update);
+
+static inline bool cn_kept_must_wait(const struct cn_core *core, const struct cn_chain *chain,
+                                     const struct cn_update *update)
 {
-    return update->kind == WIRE_ENTRY_DROP_KEPT &&
-           update->drop_kept.ended.lsn > chain->settled.lsn &&
-           chain->apply_emitted > chain->settled.lsn && !PLANTED(R92_DROPPED_BEFORE_STORED);
+    return (update->kind == WIRE_ENTRY_DROP_KEPT || cn_update_takes_over(update)) &&
+           cn_kept_is_unstored(core, chain, update);
 }
 
 #endif

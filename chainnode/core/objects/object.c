@@ -3,6 +3,7 @@
 #include "base/hash.h"
 #include "chainnode/core/chunks/references.h"
 #include "chainnode/core/format/rows_codec.h"
+#include "chainnode/core/format/rows_sum.h"
 #include "chainnode/core/state/index.h"
 #include "chainnode/core/state/skip_corrupt.h"
 #include "chainnode/core/types/spaces.h"
@@ -95,6 +96,7 @@ bool cn_object_state_of_row(struct buf *value, struct cn_object_state *ret_state
         .part_count = row.part_count,
         .multi = row.multi,
         .kind = row.kind,
+        .marks = row.marks,
         .made = row.made,
         .protection = row.protection,
         .retain_ms = row.retain_ms,
@@ -122,6 +124,7 @@ void cn_object_state_put(struct kv_batch *batch, const struct cn_key *key,
         .multi = state->multi,
         .meta = state->meta,
         .kind = state->kind,
+        .marks = state->marks,
         .made = state->made,
         .born = state->born,
         .protection = state->protection,
@@ -189,5 +192,6 @@ enum err cn_condition(const struct cn_admission *admission, const struct cn_obje
 struct cn_row_facts cn_facts_of(const struct cn_object_state *state)
 {
     bool is_shown = (state->kind & CN_VERSION_SHOWN) != 0;
-    return (struct cn_row_facts){state->version, state->checksum, is_shown ? 0 : state->size};
+    return (struct cn_row_facts){state->version, cn_summed_checksum(state->checksum, state->marks),
+                                 is_shown ? 0 : state->size};
 }

@@ -18,7 +18,8 @@ enum { LAG_MS_MAX = 2000, HEARD_WITHIN_US = 1000000 };
 
 static bool is_new_value(const struct wire_put *put)
 {
-    return put->step == WIRE_PUT_VALUE || put->step == WIRE_PUT_COMPLETE;
+    return put->step == WIRE_PUT_VALUE || put->step == WIRE_PUT_COMPLETE ||
+           put->step == WIRE_PUT_RESTORE;
 }
 
 /* An imported version gets exactly the protection that it had at its source (R73). */

@@ -23,6 +23,16 @@ void cn_offers_release(struct cn_offers *offers)
     *offers = (struct cn_offers){0};
 }
 
+/* Orders the states of one record. A kept one keeps its version when it gives its value away. */
+static struct origin age_of(unsigned family, struct slice value, struct origin version)
+{
+    struct cn_object_row row;
+    if (family == CN_FAMILY_OBJECTS && cn_object_row_decode(value, &row) &&
+        (row.marks & CN_KEPT_GIVEN) != 0)
+        version.lsn++;
+    return version;
+}
+
 /* What the record of a key adds to the sum of the intact records here; zero if it has none. */
 static struct content_sum local_sum(struct cn_core *core, unsigned family, struct slice key,
                                     struct origin *ret_version)
@@ -33,8 +43,8 @@ static struct content_sum local_sum(struct cn_core *core, unsigned family, struc
     if (kv_get(&core->kv, family, key, &value) == ERR_OK && value != NULL &&
         cn_record_is_intact(family, key, buf_slice(value)))
         (void)cn_row_sum(core->content_seed, family, key, buf_slice(value), &facts, &sum);
+    *ret_version = age_of(family, buf_slice(value), facts.version);
     buf_unref(value);
-    *ret_version = facts.version;
     return sum;
 }
 
@@ -82,11 +92,11 @@ bool cn_offers_add(struct cn_core *core, struct cn_offers *offers, unsigned fami
         return false;
     struct content_sum local = local_sum(core, family, key, &own);
     bool has_own = local.rows != 0;
+    offer.version = age_of(family, value, facts.version);
     if (content_sum_equal(&local, &offer.sum) ||
-        (has_own && origin_compare(own, facts.version) > 0))
+        (has_own && origin_compare(own, offer.version) > 0))
         return false;
     offer.key = buf_copy(key);
-    offer.version = facts.version;
     bool is_of = true;
     (void)cn_record_is_of(core, offers->chain->id, offers->chain->row.splits, family, key, value,
                           &is_of);

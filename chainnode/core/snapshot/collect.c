@@ -1,15 +1,18 @@
 #include "chainnode/core/snapshot/collect.h"
 
 #include "base/features.h"
+#include "chainnode/core/chunks/references.h"
 #include "chainnode/core/format/rows_codec.h"
 #include "chainnode/core/format/rows_version.h"
 #include "chainnode/core/objects/cuts.h"
 #include "chainnode/core/objects/kept.h"
 #include "chainnode/core/objects/lossy_scan.h"
 #include "chainnode/core/objects/object.h"
+#include "chainnode/core/objects/value_owner.h"
 #include "chainnode/core/replica/rotten.h"
 #include "chainnode/core/replica/snapshot_catalog.h"
 #include "chainnode/core/snapshot/cut.h"
+#include "chainnode/core/state/index.h"
 #include "chainnode/core/state/keys.h"
 #include "chainnode/core/state/losses.h"
 #include "chainnode/core/write/admission.h"
@@ -45,6 +48,31 @@ static void end_bucket(struct cn_collection *pass)
 
 /* ---- the kept records of one bucket ---- */
 
+/* R177: a chain that was restarted from an incomplete replica may have a kept record as it was
+ * before a restore took its chunks. ERR_BUSY: the stored records cannot tell yet. */
+static enum err find_later_owner(struct round *round, const struct cn_object_key *key,
+                                 const struct cn_object_state *kept, bool *ret_is_found)
+{
+    struct cn_core *core = round->core;
+    const struct cn_chain *chain = round->chain;
+    if (chain->row.restarts_count == 0 || core->features < FEATURES_TAKEOVER ||
+        (kept->kind & CN_VERSION_SHOWN) != 0 || !cn_value_has_chunks(kept) ||
+        cn_losses_bar_name(chain, key->bucket, key->name) /* no drop is admitted */ ||
+        PLANTED(R177_FORMER_OWNER_RELEASES))
+        return ERR_OK;
+    round->work += SCAN_WORK;
+    if (cn_index_has_takeover(core, chain, key->bucket, key->name, UINT64_MAX)) {
+        round->pass->wait_lsn = chain->applied.lsn;
+        return ERR_BUSY;
+    }
+    struct cn_value_owner owner;
+    enum err err =
+        cn_value_owner_find(core, chain, key->bucket, key->name, kept, key->ended, &owner);
+    *ret_is_found = origin_compare(owner.state.version, kept->version) > 0;
+    cn_object_state_release(&owner.state);
+    return err == ERR_TOO_LARGE ? ERR_OK : err;
+}
+
 static enum err visit(struct round *round, const struct cn_cut_list *list,
                       const struct kv_scan *records)
 {
@@ -55,12 +83,16 @@ static enum err visit(struct round *round, const struct cn_cut_list *list,
         return ERR_CORRUPT;
     bool is_last = (kept.kind & CN_VERSION_SHOWN) == 0 && !PLANTED(R92_OWNER_DROPPED_EARLY);
     bool is_needed = cn_cut_list_has_between(list, cn_needed_from(&kept, is_last), key.ended);
+    /* split/foreign.c deletes those of keys that the chain has given away. */
+    bool stays = is_needed || !cn_has_key(round->core, round->chain, key.bucket, key.name);
+    bool spares_chunks = false;
+    enum err err = stays ? ERR_OK : find_later_owner(round, &key, &kept, &spares_chunks);
     cn_object_state_release(&kept);
     round->work++;
-    /* split/foreign.c deletes those of keys that the chain has given away. */
-    if (is_needed || !cn_has_key(round->core, round->chain, key.bucket, key.name))
-        return ERR_OK;
+    if (stays || err != ERR_OK)
+        return err;
     struct cn_admission drop = {.update = cn_drop_kept_of(&key)};
+    drop.update.drop_kept.spares_chunks = spares_chunks;
     cn_admit(round->core, round->chain, &drop);
     round->work += DROP_WORK;
     return ERR_OK;

@@ -15,6 +15,7 @@
 #include "chainnode/core/integrity/proof.h"
 #include "chainnode/core/integrity/verify.h"
 #include "chainnode/core/objects/load.h"
+#include "chainnode/core/objects/object.h"
 #include "chainnode/core/replica/rotten.h"
 #include "chainnode/core/resync/old_copy.h"
 #include "chainnode/core/state/effects.h"
@@ -33,6 +34,12 @@ enum {
     PAUSE_US = 10000,
     FAILURES_MAX = 3,
     AGAIN_US = 1000000
+};
+
+/* An item of cn_twin.taken. */
+struct taken {
+    struct list_node node;
+    struct id128 upload;
 };
 
 /* ---- beginning and end ---- */
@@ -69,6 +76,7 @@ static void begin(struct cn_core *core, struct cn_chain *chain)
         .cursor = cn_key_chain(half->is_on_disk ? half->id : chain->id),
         .due_us = core->now_us,
     };
+    list_init(&twin->taken);
     chain->twin = twin;
     core->splitting = chain;
     cn_content_begin(core, half);
@@ -85,6 +93,15 @@ static void begin(struct cn_core *core, struct cn_chain *chain)
           chain->id, (unsigned long long)chain->epoch, half->id);
 }
 
+void cn_twin_free(struct cn_twin *twin)
+{
+    if (twin == NULL)
+        return;
+    LIST_FOREACH_SAFE (node, &twin->taken)
+        mem_free(CONTAINER_OF(node, struct taken, node));
+    mem_free(twin);
+}
+
 void cn_twin_end(struct cn_core *core, struct cn_chain *chain)
 {
     struct cn_twin *twin = chain->twin;
@@ -93,7 +110,7 @@ void cn_twin_end(struct cn_core *core, struct cn_chain *chain)
     struct cn_chain *half = twin->half;
     chain->twin = NULL;
     core->splitting = NULL;
-    mem_free(twin);
+    cn_twin_free(twin);
     half->is_half = false;
     half->is_state_dirty = false;
     cn_chain_changed(chain);
@@ -195,6 +212,27 @@ void cn_twin_follow(struct cn_core *core, struct cn_chain *chain, const struct c
             follow(core, twin, batch, &op);
     }
     twin->is_following = false;
+}
+
+void cn_twin_note_takeover(struct cn_twin *twin, const struct cn_entry *entry)
+{
+    const struct cn_update *update = &entry->update;
+    if (!cn_update_takes_over(update) || !twin->is_swept || !twin->is_following ||
+        cn_twin_family(twin->step) != CN_FAMILY_OBJECTS || PLANTED(R178_CHILD_LACKS_CHUNKS))
+        return;
+    struct cn_key key = cn_key_object(update->chain, update->bucket, update->key);
+    if (!cn_twin_has(twin, CN_FAMILY_OBJECTS, cn_key_slice(&key)))
+        return;
+    struct cn_object_state value;
+    cn_object_state_of(entry, &value);
+    struct cn_references references = cn_references_of_value(&value);
+    struct cn_reference reference;
+    while (cn_references_next(&references, &reference)) {
+        struct taken *taken = mem_calloc(1, sizeof *taken);
+        taken->upload = reference.upload;
+        list_append(&twin->taken, &taken->node);
+    }
+    cn_object_state_release(&value);
 }
 
 /* ---- copying ---- */
@@ -362,14 +400,37 @@ static enum err copy_chunks(struct cn_core *core, const struct cn_chain *chain,
     return err;
 }
 
+/* The upload may have been released since, and even purged. The child has then got the order too,
+ * and might have carried it out already. */
+static enum err copy_taken(struct cn_core *core, const struct cn_chain *chain,
+                           struct kv_batch *batch, struct budget *budget)
+{
+    struct cn_twin *twin = chain->twin;
+    struct taken *taken = CONTAINER_OF(list_first(&twin->taken), struct taken, node);
+    bool is_released = cn_is_released(core, chain->id, taken->upload);
+    twin->value = 0;
+    enum err err = is_released ? ERR_OK : copy_upload(core, chain, taken->upload, 0, batch, budget);
+    if (is_released || twin->value > 0) {
+        list_remove(&taken->node);
+        mem_free(taken);
+        spend(budget, 0);
+    }
+    return err;
+}
+
 static enum err copy(struct cn_core *core, struct cn_chain *chain, struct kv_batch *batch)
 {
     struct cn_twin *twin = chain->twin;
     struct budget budget = {.rows = ROWS_AT_ONCE, .bytes = BYTES_AT_ONCE};
     enum err err = ERR_OK;
-    while (err == ERR_OK && !is_spent(&budget) && cn_twin_family(twin->step) != CN_FAMILY_COUNT)
-        err = twin->has_value ? copy_chunks(core, chain, batch, &budget)
-                              : copy_rows(core, chain, batch, &budget);
+    while (err == ERR_OK && !is_spent(&budget) && cn_twin_family(twin->step) != CN_FAMILY_COUNT) {
+        if (twin->has_value)
+            err = copy_chunks(core, chain, batch, &budget);
+        else if (!list_is_empty(&twin->taken))
+            err = copy_taken(core, chain, batch, &budget);
+        else
+            err = copy_rows(core, chain, batch, &budget);
+    }
     if (err != ERR_OK || cn_twin_family(twin->step) != CN_FAMILY_COUNT)
         return err;
     if (!content_sum_equal(&twin->seen, &chain->content.sum))

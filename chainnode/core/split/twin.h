@@ -33,4 +33,9 @@ bool cn_twin_is_whole(const struct cn_core *core, const struct cn_chain *chain);
 /* Of both halves, in a frozen epoch in which nothing is pending here; 0: not known yet. */
 uint64_t cn_twin_hash(const struct cn_core *core, const struct cn_chain *chain);
 
+/* After cn_twin_look, for an entry that is applied. A restore moves chunks from a kept record to a
+ * record that the copy may have passed, so they get a turn of their own (R178). */
+void cn_twin_note_takeover(struct cn_twin *twin, const struct cn_entry *entry);
+void cn_twin_free(struct cn_twin *twin);
+
 #endif

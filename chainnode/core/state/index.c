@@ -116,6 +116,16 @@ struct cn_entry *cn_index_key_before(const struct cn_entry *entry)
                         UINT64_MAX);
 }
 
+bool cn_index_has_takeover(const struct cn_core *core, const struct cn_chain *chain,
+                           uint64_t bucket, struct slice key, uint64_t limit)
+{
+    for (const struct cn_entry *at = cn_index_key(core, chain, bucket, key, limit);
+         at != NULL && at->update.origin.lsn > chain->settled.lsn; at = cn_index_key_before(at))
+        if (cn_update_takes_over(&at->update))
+            return true;
+    return false;
+}
+
 struct cn_entry *cn_index_version(const struct cn_core *core, const struct cn_chain *chain,
                                   uint64_t bucket, struct slice key, struct origin id,
                                   uint64_t limit)

@@ -34,6 +34,10 @@ struct cn_entry *cn_index_version(const struct cn_core *core, const struct cn_ch
                                   uint64_t limit);
 /* The entry before it that changes what the key shows, or NULL. */
 struct cn_entry *cn_index_key_before(const struct cn_entry *entry);
+/* Whether a restore of the key (R177) with lsn <= limit is not stored yet. It moves references
+ * against the order in which the key's records are read. */
+bool cn_index_has_takeover(const struct cn_core *core, const struct cn_chain *chain,
+                           uint64_t bucket, struct slice key, uint64_t limit);
 /* Newest entry with lsn <= limit that changes the history of the bucket, or NULL; and the one
  * before. */
 struct cn_entry *cn_index_history(const struct cn_core *core, const struct cn_chain *chain,

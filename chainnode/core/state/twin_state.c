@@ -4,7 +4,8 @@
 #include "chainnode/core/types/spaces.h"
 
 /* The order matters. Chunks are named by an open upload, then by a part or an object, then by the
- * object that the parts became. Names move only towards what is copied later, so none is missed. */
+ * object that the parts became. Names move only towards what is copied later, so none is missed.
+ * The exception is a restore (cn_twin_note_takeover). */
 unsigned cn_twin_family(unsigned step)
 {
     static const unsigned order[] = {CN_FAMILY_UPLOADS, CN_FAMILY_MULTI, CN_FAMILY_OBJECTS,

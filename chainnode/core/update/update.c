@@ -26,6 +26,9 @@ static bool check_put(const struct cn_update *update)
     const struct cn_append *append = &update->put.append;
     if (!is_value_sound(&update->put.value))
         return false;
+    if (cn_update_takes_over(update))
+        return update->key.length > 0 && cn_space_of(update->bucket) == CN_SPACE_OBJECTS &&
+               !origin_is_none(update->cut);
     if (append->spill.length == 0 && id128_is_none(append->record))
         return true;
     return update->answer.kind == CN_ANSWER_APPEND_OFFSET &&

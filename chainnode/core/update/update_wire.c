@@ -9,6 +9,9 @@
 /* An append offset of 0 must differ from no answer, so it travels with this epoch. */
 enum { APPEND_OFFSET_EPOCH = 1 };
 
+/* Flags in `shown`, above the WIRE_VERSION_* of an UNCOVER (R177, R179). */
+enum { SHOWN_TAKES_OVER = 0x20, SHOWN_SPARES_CHUNKS = 0x40, SHOWN_ENDS_EPHEMERAL = 0x80 };
+
 /* ---- the bodies: the only code that knows which field of the flat form a kind uses ---- */
 
 static void encode_value(const struct cn_value *value, struct wire_forward *flat)
@@ -43,6 +46,21 @@ static void decode_value(const struct wire_forward *flat, struct cn_value *value
     value->retain_ms = flat->retain_ms;
 }
 
+/* In fields of an append and of an OPEN, which a restore never has. */
+static void encode_taken(const struct cn_kept_name *taken, struct wire_forward *flat)
+{
+    flat->shown = SHOWN_TAKES_OVER;
+    flat->spill_upload = (struct id128){taken->id.epoch, taken->id.lsn};
+    flat->map_version = taken->ended.epoch;
+    flat->spill_checksum = taken->ended.lsn;
+}
+
+static struct cn_kept_name decode_taken(const struct wire_forward *flat)
+{
+    return (struct cn_kept_name){.id = {flat->spill_upload.high, flat->spill_upload.low},
+                                 .ended = {flat->map_version, flat->spill_checksum}};
+}
+
 static void encode_body(const struct cn_update *update, struct wire_forward *flat)
 {
     switch (update->kind) {
@@ -53,6 +71,8 @@ static void encode_body(const struct cn_update *update, struct wire_forward *fla
         flat->spill_upload = update->put.append.spill_upload;
         flat->spill_index = update->put.append.spill_index;
         flat->spill_checksum = update->put.append.spill_checksum;
+        if (cn_update_takes_over(update))
+            encode_taken(&update->put.taken, flat);
         break;
     case WIRE_ENTRY_STAGE:
     case WIRE_ENTRY_DECODED:
@@ -102,6 +122,7 @@ static void encode_body(const struct cn_update *update, struct wire_forward *fla
         flat->multi = (struct id128){update->drop_kept.id.epoch, update->drop_kept.id.lsn};
         flat->checksum = update->drop_kept.ended.epoch;
         flat->size = update->drop_kept.ended.lsn;
+        flat->shown = update->drop_kept.spares_chunks ? SHOWN_SPARES_CHUNKS : 0;
         break;
     case WIRE_ENTRY_LOSS:
         flat->checksum = update->loss.checksum;
@@ -117,6 +138,10 @@ static void decode_body(const struct wire_forward *flat, struct cn_update *updat
     switch (update->kind) {
     case WIRE_ENTRY_PUT:
         decode_value(flat, &update->put.value);
+        if ((flat->shown & SHOWN_TAKES_OVER) != 0) {
+            update->put.taken = decode_taken(flat);
+            break;
+        }
         update->put.append = (struct cn_append){.record = flat->record,
                                                 .spill = flat->spill,
                                                 .spill_upload = flat->spill_upload,
@@ -162,7 +187,7 @@ static void decode_body(const struct wire_forward *flat, struct cn_update *updat
         update->close.checksum = flat->checksum;
         break;
     case WIRE_ENTRY_UNCOVER:
-        update->uncover.next = flat->shown;
+        update->uncover.next = flat->shown & (SHOWN_ENDS_EPHEMERAL - 1);
         decode_value(flat, &update->uncover.value);
         break;
     case WIRE_ENTRY_AMEND:
@@ -171,6 +196,7 @@ static void decode_body(const struct wire_forward *flat, struct cn_update *updat
     case WIRE_ENTRY_DROP_KEPT:
         update->drop_kept = (struct cn_drop_kept_body){.id = {flat->multi.high, flat->multi.low},
                                                        .ended = {flat->checksum, flat->size}};
+        update->drop_kept.spares_chunks = (flat->shown & SHOWN_SPARES_CHUNKS) != 0;
         break;
     case WIRE_ENTRY_LOSS:
         update->loss.checksum = flat->checksum;
@@ -269,6 +295,8 @@ void cn_update_encode(const struct cn_update *update, struct wire_forward *ret_f
         .change = update->feed.change,
     };
     encode_body(update, ret_flat);
+    if (update->ends_ephemeral)
+        ret_flat->shown |= SHOWN_ENDS_EPHEMERAL;
 }
 
 bool cn_update_can_decode(const struct wire_forward *flat)
@@ -293,6 +321,7 @@ void cn_update_decode(const struct wire_forward *flat, struct cn_update *ret_upd
         .mtime_ms = flat->mtime_ms,
         .source_id = flat->source_id,
         .cut = flat->cut,
+        .ends_ephemeral = (flat->shown & SHOWN_ENDS_EPHEMERAL) != 0,
         .outcome = (enum err)flat->outcome,
         .session = flat->session,
         .seq = flat->seq,

@@ -266,31 +266,26 @@ static uint64_t copied_bytes(struct cn_core *core, struct cn_chain *chain,
                                UINT64_MAX, &state);
     if (!state.exists && (!is_by_id || wire_id_is_null(admission->match)))
         (void)cn_object_state(core, chain, update->bucket, update->key, UINT64_MAX, &state);
-    bool is_copied =
-        state.size >= CN_OUTSIDE_BYTES_MIN && state.part_count == 0 &&
-        id128_is_none(state.upload) &&
-        origin_compare(state.version, cn_cut_in_force(core, chain, update->bucket)) < 0;
+    bool is_copied = state.size >= CN_OUTSIDE_BYTES_MIN && state.part_count == 0 &&
+                     id128_is_none(state.upload) &&
+                     origin_compare(cn_needed_from(&state, true),
+                                    cn_cut_in_force(core, chain, update->bucket)) < 0;
     uint64_t bytes = is_copied ? state.size : 0;
     cn_object_state_release(&state);
     return bytes;
 }
 
-/* R142. False: it was refused. */
-static bool admit_copy(struct cn_core *core, struct cn_chain *chain,
-                       const struct cn_admission *admission)
+bool cn_admit_spare(struct cn_core *core, const struct cn_chain *chain,
+                    const struct cn_admission *admission, uint64_t bytes, const char *why)
 {
     /* The replicas report their space only after they have written, and an entry does not count the
      * value that it copies. */
     enum { PENDING_COPY_BYTES_MAX = 256 << 10 };
-    uint64_t bytes =
-        core->is_full || chain->successor.is_full ? copied_bytes(core, chain, admission) : 0;
-    if (bytes == 0)
+    if (!core->is_full && !chain->successor.is_full)
         return true;
     enum wire_spare spare = cn_chain_spare(core, chain);
     if (spare == WIRE_SPARE_NONE) {
-        refuse(core, admission, ERR_NO_SPACE, NULL,
-               "a disk is full, and a snapshot keeps this object, which takes space for a moment: "
-               "delete other objects or the snapshot first");
+        refuse(core, admission, ERR_NO_SPACE, NULL, why);
         return false;
     }
     if (spare == WIRE_SPARE_SOON ||
@@ -299,6 +294,18 @@ static bool admit_copy(struct cn_core *core, struct cn_chain *chain,
         return false;
     }
     return true;
+}
+
+/* R142. False: it was refused. */
+static bool admit_copy(struct cn_core *core, struct cn_chain *chain,
+                       const struct cn_admission *admission)
+{
+    uint64_t bytes =
+        core->is_full || chain->successor.is_full ? copied_bytes(core, chain, admission) : 0;
+    return bytes == 0 ||
+           cn_admit_spare(core, chain, admission, bytes,
+                          "a disk is full, and a snapshot keeps this object, which takes space for "
+                          "a moment: delete other objects or the snapshot first");
 }
 
 bool cn_admit_room(struct cn_core *core, struct cn_chain *chain,

@@ -24,6 +24,10 @@ bool cn_admit_room(struct cn_core *core, struct cn_chain *chain,
 uint32_t cn_full_node(const struct cn_core *core, const struct cn_chain *chain);
 /* The least that a replica from this one to the tail has to spare (R142). */
 enum wire_spare cn_chain_spare(const struct cn_core *core, const struct cn_chain *chain);
+/* R142, for an entry that writes `bytes` and is admitted on a full disk too. False: it was refused,
+ * with `why` if no spare space is expected back. */
+bool cn_admit_spare(struct cn_core *core, const struct cn_chain *chain,
+                    const struct cn_admission *admission, uint64_t bytes, const char *why);
 /* May a head order something of its own now, that no client asked for? */
 bool cn_may_admit_own(const struct cn_chain *chain);
 /* False: it was refused, because its entry would replace intact copies by a corrupt value. */

@@ -270,6 +270,7 @@ static enum err weigh(struct cn_core *core, const struct cn_chain *chain,
     bool is_marker = update->kind == WIRE_ENTRY_DELETE && admission->new_version != 0;
     if (!is_marker && update->kind != WIRE_ENTRY_PART)
         released += bytes_freed(core, chain, admission, newest);
+    released += admission->taken_bytes;
     int64_t there = update->kind == WIRE_ENTRY_DELETE ? 0 : 1;
     *ret_needs = (struct cn_amount){.objects = there - (newest->exists ? 1 : 0),
                                     .bytes = (int64_t)size - (int64_t)released};

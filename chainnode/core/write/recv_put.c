@@ -19,6 +19,7 @@
 #include "chainnode/core/write/recv_append.h"
 #include "chainnode/core/write/recv_multipart.h"
 #include "chainnode/core/write/recv_version.h"
+#include "chainnode/core/write/restore.h"
 #include "chainnode/core/write/rewrap.h"
 #include "wire/version_id.h"
 
@@ -55,11 +56,11 @@ static enum err check_part(const struct wire_put *put, size_t payload)
 enum err cn_put_check_shape(const struct wire_put *put, struct slice payload)
 {
     unsigned step = put->step;
-    bool is_version_id =
-        step == WIRE_PUT_AMEND || step == WIRE_PUT_PROTECT || step == WIRE_PUT_REWRAP;
-    bool has_multi = !is_version_id && !id128_is_none(put->multi);
+    bool names_other = step == WIRE_PUT_AMEND || step == WIRE_PUT_PROTECT ||
+                       step == WIRE_PUT_REWRAP || step == WIRE_PUT_RESTORE;
+    bool has_multi = !names_other && !id128_is_none(put->multi);
     if (put->session == 0 || put->seq == 0 || put->seq_floor > put->seq ||
-        put->condition > WIRE_CONDITION_EXISTS || step > WIRE_PUT_REWRAP ||
+        put->condition > WIRE_CONDITION_EXISTS || step > WIRE_PUT_RESTORE ||
         (has_multi && wire_is_appended(put->multi)))
         return ERR_INVALID;
     bool has_chunks =
@@ -71,6 +72,8 @@ enum err cn_put_check_shape(const struct wire_put *put, struct slice payload)
     /* Without the condition, the wrap could be that of another value's data key. */
     if (step == WIRE_PUT_REWRAP &&
         (put->meta.length != SEALED_WRAP_BYTES || put->condition != WIRE_CONDITION_MATCH))
+        return ERR_INVALID;
+    if (step == WIRE_PUT_RESTORE && (put->meta.length != 0 || put->multi.low == 0))
         return ERR_INVALID;
     switch ((enum wire_put_step)step) {
     case WIRE_PUT_VALUE:
@@ -129,10 +132,9 @@ static enum err decide_kept(struct cn_core *core, const struct cn_chain *chain,
     return ERR_OK;
 }
 
-static enum err decide(struct cn_core *core, const struct cn_chain *chain,
-                       struct cn_admission *admission, const struct wire_put *put,
-                       const struct cn_object_state *newest, struct cn_object_state *ret_older,
-                       struct buf **ret_manifest)
+static enum err decide(struct cn_core *core, struct cn_chain *chain, struct cn_admission *admission,
+                       const struct wire_put *put, const struct cn_object_state *newest,
+                       struct cn_object_state *ret_older, struct buf **ret_manifest)
 {
     enum err err = cn_fence_check(core, chain, admission);
     if (err == ERR_OK && admission->is_import)
@@ -157,7 +159,9 @@ static enum err decide(struct cn_core *core, const struct cn_chain *chain,
         err = decide_value(core, chain, admission, newest);
         return err == ERR_OK ? cn_decide_append(core, chain, admission, newest, ret_manifest) : err;
     case WIRE_PUT_RESTORE:
-        break;
+        err = cn_condition(admission, newest);
+        return err == ERR_OK ? cn_decide_restore(core, chain, admission, put->multi.low, ret_older)
+                             : err;
     }
     IMPOSSIBLE("the shape was checked");
 }
@@ -175,6 +179,8 @@ static bool has_room(struct cn_core *core, const struct cn_chain *chain,
                      struct cn_admission *admission, const struct wire_put *put,
                      const struct cn_object_state *newest)
 {
+    if (put->step == WIRE_PUT_RESTORE && !cn_restore_admits(core, chain, admission))
+        return false;
     if (!cn_quota_concerns(core, put->bucket) || put->step == WIRE_PUT_AMEND ||
         put->step == WIRE_PUT_PROTECT || put->step == WIRE_PUT_REWRAP)
         return true;
@@ -209,7 +215,9 @@ static void order(struct cn_core *core, struct cn_chain *chain, struct cn_admiss
         admission->update.version_id = (struct origin){0};
     if (err == ERR_BUSY) {
         cn_refuse(core, admission->conn, admission->request, err, NULL,
-                  "too many versions of the key were removed just now");
+                  put->step == WIRE_PUT_RESTORE
+                      ? NULL
+                      : "too many versions of the key were removed just now");
     } else if (!core->is_dead &&
                (err != ERR_OK || has_room(core, chain, admission, put, &newest))) {
         if (err == ERR_OK) {
@@ -256,11 +264,11 @@ void cn_put_set_body(struct cn_update *update, const struct wire_put *put)
 }
 
 /* By enum wire_put_step; uploads that are not complete change no object. */
-static const uint8_t change_of[WIRE_PUT_REWRAP + 1] = {
+static const uint8_t change_of[WIRE_PUT_RESTORE + 1] = {
     [WIRE_PUT_VALUE] = WIRE_CHANGE_PUT,         [WIRE_PUT_COMPLETE] = WIRE_CHANGE_COMPLETED,
     [WIRE_PUT_RESTAMP] = WIRE_CHANGE_RESTAMPED, [WIRE_PUT_AMEND] = WIRE_CHANGE_RESTAMPED,
     [WIRE_PUT_PROTECT] = WIRE_CHANGE_PROTECTED, [WIRE_PUT_APPEND] = WIRE_CHANGE_APPENDED,
-    [WIRE_PUT_REWRAP] = WIRE_CHANGE_RESTAMPED,
+    [WIRE_PUT_REWRAP] = WIRE_CHANGE_RESTAMPED,  [WIRE_PUT_RESTORE] = WIRE_CHANGE_PUT,
 };
 
 /* A version never changes its bytes, and owns its chunks alone (R53). */
@@ -315,12 +323,15 @@ void cn_recv_put(struct cn_core *core, const struct cn_event *event)
     struct cn_chain *chain = cn_admit_chain(core, &admission);
     if (chain == NULL)
         return;
+    bool is_restore = put->step == WIRE_PUT_RESTORE;
     bool is_looked_up = put->condition == WIRE_CONDITION_NONE || !PLANTED(R11_CONDITION_FIRST);
     if ((is_looked_up && !cn_session_is_new(core, chain, &admission)) ||
-        !cn_token_is_new(core, chain, &admission) || !cn_admit_room(core, chain, &admission, true))
+        !cn_token_is_new(core, chain, &admission) ||
+        !cn_admit_room(core, chain, &admission, !is_restore))
         return;
     bool is_append = put->step == WIRE_PUT_APPEND;
     if ((is_append && !may_append(core, &admission)) ||
+        (is_restore && !cn_admit_level(core, &admission, FEATURES_TAKEOVER)) ||
         (admission.is_import && !cn_import_admits(core, &admission)) ||
         (put->step == WIRE_PUT_REWRAP && (!cn_admit_level(core, &admission, FEATURES_REWRAP) ||
                                           !cn_rewrap_admit(core, &admission, put->meta))) ||

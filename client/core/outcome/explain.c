@@ -93,6 +93,7 @@ static const char *const step_verbs[] = {
     [WIRE_PUT_PROTECT] = "change the retention of",
     [WIRE_PUT_APPEND] = "append to",
     [WIRE_PUT_REWRAP] = "re-wrap the data key of",
+    [WIRE_PUT_RESTORE] = "restore",
 };
 
 static const char *verb_of(const struct op *op)

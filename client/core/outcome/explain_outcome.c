@@ -61,6 +61,10 @@ bool explain_outcome(const struct op *op, const struct cl_result *result, struct
     else if (err == ERR_TOO_LARGE && op->in.step == WIRE_PUT_REWRAP)
         text_append(text, "the version is locked, and its metadata has no room for another wrap; "
                           "remove tags, or keep the old key");
+    else if (err == ERR_UNSUPPORTED && op->in.step == WIRE_PUT_RESTORE)
+        text_append(text, "the snapshot cannot give its data back; copy the object from it");
+    else if (err == ERR_NO_KEY && op->in.step == WIRE_PUT_RESTORE)
+        text_append(text, "the snapshot has no such object, or one that ended with its lock");
     else if (err == ERR_TOO_LARGE && is_append)
         text_append(text,
                     "the object has %u parts, which is the limit (each record of more than %u "

@@ -147,6 +147,7 @@ struct simple {
     enum cl_op_kind kind;
     enum wire_put_step step;
     bool keep_mtime;
+    uint64_t snapshot; /* of a restore */
 };
 
 static enum catena_status run_simple(struct catena_client *client, struct simple simple,
@@ -166,6 +167,7 @@ static enum catena_status run_simple(struct catena_client *client, struct simple
     target_prepare(&wait, &target, simple.kind);
     wait.call.submit.step = simple.step;
     wait.call.submit.keep_mtime = simple.keep_mtime;
+    wait.call.submit.multi.low = simple.snapshot;
     return target_run(client, &target, &wait, ret_info);
 }
 
@@ -215,6 +217,23 @@ enum catena_status catena_rewrap(struct catena_client *client, const char *bucke
     all.meta_length = CATENA_WRAP_BYTES;
     struct simple rewrap = {.kind = CL_OP_PUT, .step = WIRE_PUT_REWRAP};
     return run_simple(client, rewrap, bucket, key, key_length, &all, ret_info);
+}
+
+enum catena_status catena_snapshot_restore(struct catena_client *client, const char *bucket,
+                                           const void *key, size_t key_length, uint64_t snapshot_id,
+                                           const struct catena_op_options *options,
+                                           struct catena_info *ret_info)
+{
+    if (ret_info != NULL)
+        *ret_info = (struct catena_info){0};
+    enum catena_status status = target_check(bucket, key, key_length, options);
+    if (status != CATENA_OK)
+        return status;
+    if (snapshot_id == 0 || options_whole(options).meta_length > 0)
+        return fail_text(CATENA_INVALID, "%s: a restore takes a snapshot's id and no metadata",
+                         bucket);
+    struct simple restore = {.kind = CL_OP_PUT, .step = WIRE_PUT_RESTORE, .snapshot = snapshot_id};
+    return run_simple(client, restore, bucket, key, key_length, options, ret_info);
 }
 
 /* ---- asynchronous ---- */

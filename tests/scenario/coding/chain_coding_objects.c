@@ -1,4 +1,5 @@
 /* What is coded and when, what clients see of it, and the way back (R97, R102, R103). */
+#include "chainnode/core/coding/coder.h"
 #include "tests/scenario/coding/coded.h"
 
 static struct wire_object get_object(const char *key)
@@ -117,6 +118,48 @@ START_TEST(a_snapshot_keeps_fragments_until_it_is_deleted)
     delete_snapshot(snapshot);
     come_to_rest();
     ck_assert_uint_eq(count_fragments() + world_rows(world, 3, CN_FAMILY_CHUNKS, 0), 0);
+}
+END_TEST
+
+START_TEST(a_restored_object_keeps_its_fragments)
+{
+    put_object("a", 1, 2);
+    come_to_rest();
+    size_t fragments = count_fragments();
+    struct origin attempt = stub_of(1, 1, 0).stripe.attempt;
+    uint64_t snapshot = take_snapshot();
+    expect(world_delete(world, 0, "a"), ERR_OK);
+    expect(send_restore("a", snapshot), ERR_OK);
+    delete_snapshot(snapshot);
+    come_to_rest();
+    assert_object("a", 1, 2, 2);
+    ck_assert(origin_compare(stub_of(1, 1, 0).stripe.attempt, attempt) == 0);
+    ck_assert_uint_eq(count_fragments(), fragments);
+    expect(world_delete(world, 0, "a"), ERR_OK);
+    come_to_rest();
+    ck_assert_uint_eq(count_fragments() + world_rows(world, 3, CN_FAMILY_CHUNKS, 0), 0);
+}
+END_TEST
+
+/* The other objects make the pass pause between the key's record and its kept one. */
+START_TEST(a_pass_does_not_miss_an_object_that_is_restored_behind_it)
+{
+    char key[8];
+    put_object("a", 1, 2);
+    come_to_rest();
+    world->judged_every = 64;
+    for (unsigned i = 0; i < 3 * CN_CODING_ROUND_WORK / 2; i++)
+        world_put(world, 0, text_format(key, sizeof key, "z%u", i), "");
+    world_run(world);
+    uint64_t snapshot = take_snapshot();
+    expect(world_delete(world, 0, "a"), ERR_OK);
+    uint64_t before = world_view(world, 1, 0).applied.lsn;
+    set_shape(REPLICATED, 0);
+    for (unsigned i = 0; i < 1000 && world_view(world, 1, 0).applied.lsn == before; i++)
+        world_advance(world, 1000); /* until it has stored its position */
+    expect(send_restore("a", snapshot), ERR_OK);
+    come_to_rest();
+    assert_object("a", 1, 2, REPLICATED);
 }
 END_TEST
 
@@ -338,6 +381,8 @@ int main(void)
         existing_versions_and_kept_values_are_coded_and_decoded,
         a_pass_over_many_objects_survives_a_new_head,
         a_snapshot_keeps_fragments_until_it_is_deleted,
+        a_restored_object_keeps_its_fragments,
+        a_pass_does_not_miss_an_object_that_is_restored_behind_it,
         parts_are_coded_once_their_upload_is_complete,
         an_object_of_very_many_parts_has_several_queue_records,
         an_appended_object_is_coded_as_it_grows,

@@ -1,4 +1,4 @@
-/* Random writes of every kind, with snapshots taken and deleted, during resyncs, catch-ups, splits
+/* Random writes and restores, with snapshots taken and deleted, during resyncs, catch-ups, splits
  * and power cuts. Each snapshot must go on showing what the bucket showed when it was taken, and no
  * record or chunk may be left over. SNAPSHOT_SEED and SNAPSHOT_SEEDS select other runs. */
 #include "tests/scenario/snapshot/snapshots.h"
@@ -70,7 +70,7 @@ static void write_something(void)
     uint64_t number = world->next_request + 1;
     text_format(value, sizeof value, "%-*u", below(2) == 0 ? 1 : 550, (unsigned)number);
     struct wire_put request = {.step = below(3) == 0 ? WIRE_PUT_APPEND : WIRE_PUT_VALUE};
-    switch (below(9)) {
+    switch (below(12)) {
     case 0:
         send_delete(key, (struct wire_delete){0});
         break;
@@ -93,6 +93,11 @@ static void write_something(void)
         break;
     case 6:
         send_put(key, slice_of_text(value), request);
+        break;
+    case 7:
+    case 8:
+    case 9:
+        send_restore(key, taken[below(SLOTS)].id);
         break;
     default:
         send_chunked(key, value, request);

@@ -117,6 +117,12 @@ void put_chunked(const char *key, const char *value)
     expect(send_chunked(key, value, (struct wire_put){0}), ERR_OK);
 }
 
+uint64_t send_restore(const char *key, uint64_t snapshot)
+{
+    return send_put(key, slice_of(NULL, 0),
+                    (struct wire_put){.step = WIRE_PUT_RESTORE, .multi.low = snapshot});
+}
+
 uint64_t send_list(struct wire_list list)
 {
     list.chain_count = world->chains;

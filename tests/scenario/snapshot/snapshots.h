@@ -35,6 +35,8 @@ void put(const char *key, const char *value);
 /* Stages the value as one chunk, and sends `request` with it. */
 uint64_t send_chunked(const char *key, const char *value, struct wire_put request);
 void put_chunked(const char *key, const char *value);
+/* A restore of the key by reference (R177). */
+uint64_t send_restore(const char *key, uint64_t snapshot);
 
 /* All chains must have the same tail. */
 uint64_t send_list(struct wire_list list);
