@@ -88,7 +88,7 @@ static void fail(uint32_t key, struct origin version, const char *what)
 
 static uint8_t kind_of(const struct cl_submit *submit)
 {
-    static const uint8_t of_step[WIRE_PUT_APPEND + 1] = {
+    static const uint8_t of_step[WIRE_PUT_RESTORE + 1] = {
         [WIRE_PUT_VALUE] = WIRE_CHANGE_PUT,
         [WIRE_PUT_RESTAMP] = WIRE_CHANGE_RESTAMPED,
         [WIRE_PUT_PROTECT] = WIRE_CHANGE_PROTECTED,

@@ -5,11 +5,12 @@
 #include "tests/sim/event/events.h"
 #include "tests/sim/fault/faults.h"
 #include "tests/sim/hosts.h"
+#include "tests/sim/workload/work_restores.h"
 #include "wire/admin.h"
 
 enum { AGAIN_US = 200000, PAUSE_MAX_US = 9000000, MIN_BYTES_MAX = 1500, RATE_STEP = 1 << 20 };
 
-static const char *const buckets[] = {"sim", "archive", "versions", "topic", "again"};
+static const char *const buckets[] = {"sim", "archive", "versions", "topic", "again", RESTORED_BUCKET};
 static const char *const shapes[] = {"2+1", "2+2", "3+1", "3+2", "2+3", "4+1", "4+2", "3+3"};
 
 static void trace_answer(void *context, const struct cl_effect *done)
@@ -94,7 +95,8 @@ void coding_operator_begin(struct world *world)
     if (world->options.coding_width == 0)
         return;
     for (size_t i = 0; i < ARRAY_COUNT(buckets); i++)
-        change_policy(world, NULL, i);
+        if (strcmp(buckets[i], RESTORED_BUCKET) != 0 || restores_are_on(world))
+            change_policy(world, NULL, i);
     world_plan(world, events_draw(1, PAUSE_MAX_US), throttle_or_maintain, NULL, 0);
 }
 

@@ -1,6 +1,7 @@
 /* Snapshots of the other workloads' buckets (R87 to R96). Users create, lock, list, read and delete
  * them, and list the bucket itself before and after each creation, for check_snapshots.c. One more
- * bucket is emptied and deleted whenever its snapshots allow. In the end every snapshot is read
+ * bucket is emptied and deleted whenever its snapshots allow, and one is restored from them
+ * (work_restores.c). In the end every snapshot is read
  * completely and then deleted. */
 #include <string.h>
 
@@ -11,6 +12,7 @@
 #include "tests/sim/coding/coding.h"
 #include "tests/sim/event/events.h"
 #include "tests/sim/workload/fetch.h"
+#include "tests/sim/workload/work_restores.h"
 #include "tests/sim/workload/workload.h"
 #include "wire/admin.h"
 #include "wire/version_id.h"
@@ -19,7 +21,7 @@
 
 enum {
     USERS = 2,
-    BUCKETS_MAX = 5,
+    BUCKETS_MAX = 6,
     NAME_BYTES = 64,
     READS = 3,       /* after a listing */
     LAST_READS = 24, /* the same, in the end */
@@ -41,6 +43,7 @@ struct snapshot {
     struct bucket *bucket;
     char name[NAME_BYTES];
     char pinned[NAME_BYTES]; /* with its id: a duplicate request may use the name again */
+    uint64_t id;
     uint64_t called_us;
     uint64_t created_us; /* 0: it is not known to exist */
     uint64_t deleted_us; /* 0: its deletion is not acknowledged */
@@ -301,8 +304,9 @@ static void created(void *self, const struct cl_effect *effect)
     }
     const struct wire_admin_reply *reply = effect->result.admin;
     snapshot->created_us = topic_world()->now_us;
+    snapshot->id = was_lookup ? reply->snapshots[0].id : reply->value;
     text_format(snapshot->pinned, NAME_BYTES, "%s~%llu", snapshot->name,
-                (unsigned long long)(was_lookup ? reply->snapshots[0].id : reply->value));
+                (unsigned long long)snapshot->id);
     if (snapshot->txn != NULL) {
         txn_return(snapshot->txn, ERR_OK);
     }
@@ -403,6 +407,20 @@ static void act(void *self)
     }
 }
 
+/* Also one whose deletion is under way. */
+static struct restore_source choose_source(void)
+{
+    struct restore_source source = {0};
+    uint32_t count = 0;
+    for (const struct snapshot *at = all.snapshots; at != NULL; at = at->older) {
+        if (may_exist(at) && at->views[OBJECTS] != NULL &&
+            strcmp(at->bucket->name, RESTORED_BUCKET) == 0 && topic_once_in(++count)) {
+            source = (struct restore_source){at->id, at->views[OBJECTS]};
+        }
+    }
+    return source;
+}
+
 static void churn(void *self);
 
 static void churned(void *self, const struct cl_effect *effect)
@@ -452,6 +470,10 @@ static void begin(void)
     if (topic_once_in(3)) {
         add_bucket(FLEETING_BUCKET, OBJECTS, false);
         actor_rest(actor_new(sizeof(struct actor)), churn);
+    }
+    if (restores_are_on(world)) {
+        add_bucket(RESTORED_BUCKET, OBJECTS, false);
+        restores_begin(choose_source);
     }
     for (uint32_t i = 0; i < USERS; i++) {
         rest(actor_new(sizeof(struct user)));
