@@ -43,6 +43,7 @@ integration_script(cli_import_servers import_servers.sh 1200 long ${bin} ${CMAKE
 # Snapshots and transactions.
 integration_script(cli_snapshot_txn cli_cases.sh 300 ${bin} ${helpers} 9 cli_snapshot.Quick cli_txn.Quick)
 integration_script(cli_snapshot_txn_slow cli_cases.sh 600 long ${bin} ${helpers} 9 cli_snapshot.Reading cli_snapshot.Restoring cli_txn.Slow)
+integration_script(cli_snapshot_by_reference cli_cases.sh 300 long ${bin} ${helpers} 10 cli_snapshot.ByReference)
 integration_script(cli_snapshot_txn_level_8 cli_cases.sh 300 long ${bin} ${helpers} 8 cli_snapshot.Level8 cli_txn.Level8)
 
 # Erasure coding.

@@ -252,7 +252,7 @@ class Restoring(SnapshotCase):
         self.assertEqual(contents(self.bucket), BEFORE)
         self.assertLess(before, ids())
 
-    def test_encrypted_parts_return_after_a_kill_between_them(self):
+    def test_encrypted_parts_return_after_a_kill_before_their_commit(self):
         def second_part():
             answer = request("GET", self.bucket, "large", {"partNumber": "2"})
             return answer.body, [answer.headers[name] for name in ("etag", "x-amz-meta-a", *ENCRYPTED)]
@@ -260,10 +260,9 @@ class Restoring(SnapshotCase):
         self.write_parts("large", [os.urandom(PART), b"end"], ENCRYPTED | {"x-amz-meta-a": "b"})
         before = second_part()
         old = self.diverge({}, {"large": b"plain"})
-        with paused_restore(2, old) as process:
+        with paused_restore(1, old) as process:
             process.kill()
         self.assertEqual(contents(self.bucket), {"large": b"plain"})
-        self.assertIn("large", catena("uploads", self.bucket))
         restore(old)
         self.assertEqual((second_part(), diff(old)), (before, {}))
         self.assertNotIn("large", catena("uploads", self.bucket))
@@ -318,6 +317,54 @@ class Restoring(SnapshotCase):
     def test_rename_journals_of_mounts_are_left_alone(self):
         old = self.diverge({".catena-mount/renames/a": b"1"}, {".catena-mount/renames/a": None, ".catena-mount/renames/b": b"2"})
         self.assertEqual(counts(restore(old)), (0, 0, 0))
+
+
+class ByReference(SnapshotCase):
+    """At feature level 10."""
+
+    def test_a_full_quota_takes_everything_back(self):
+        def usage():
+            return document("admin", "bucket-quota", self.bucket)["quotas"][0]["bytes"]
+
+        def second_part():
+            answer = request("GET", self.bucket, "parts", {"partNumber": "2"})
+            return answer.body, [answer.headers[name] for name in ("etag", "x-amz-meta-a", *ENCRYPTED)]
+
+        self.write({"empty": b"", "small": os.urandom(60000), "large": os.urandom(200000)})
+        self.write_parts("parts", [os.urandom(PART), b"end"], ENCRYPTED | {"x-amz-meta-a": "b"})
+        for record in "ab":
+            catena("append", "-", f"{self.bucket}/log", input=record * 70000)
+        before = contents(self.bucket), second_part()
+        size = sum(item["size"] for item in document("ls", "-r", self.bucket)["items"])
+        catena("admin", "bucket-quota", self.bucket, "1MB")
+        until("the usage is counted", lambda: usage() >= size)
+        used = usage()
+        old = self.diverge({}, dict.fromkeys(before[0]))
+        done = restore(old)
+        self.assertEqual((counts(done), done["copied_bytes"], diff(old)), ((5, 0, 0), 0, {}))
+        for name in self.names():
+            catena("snapshot", "rm", self.bucket, name)
+        until("the kept records are gone", lambda: "snapshots hold" not in catena("du", self.bucket))
+        self.assertEqual((contents(self.bucket), second_part()), before)
+        until("the bytes count once", lambda: usage() == used)
+
+    def test_what_the_bucket_still_has_is_copied_and_watchers_see_both_ways(self):
+        catena("append", "-", f"{self.bucket}/grown", input="a" * 70000)
+        old = self.diverge({"gone": bytes(70000)}, {"gone": None})
+        catena("append", "-", f"{self.bucket}/grown", input="b" * 70000)
+        catena("watch", "--once", "--state", "position", self.bucket)
+        done = restore(old)
+        self.assertEqual((done["bytes"], done["copied_bytes"], diff(old)), (140000, 70000, {}))
+        changes = map(json.loads, catena("--json", "watch", "--once", "--state", "position", self.bucket).splitlines())
+        self.assertEqual({item["key"]: (item["change"], item["size"]) for item in changes},
+                         dict.fromkeys(["gone", "grown"], ("put", 70000)))
+
+    def test_an_ephemeral_object_stays_gone(self):
+        for bucket in self.bucket, new_bucket("--object-lock"):
+            catena("lock", "--ephemeral", f"{bucket}/member", "--", "sh", "-c",
+                   f"echo here | catena put - {bucket}/member && catena snapshot create {bucket} old")
+            done = restore(f"{bucket}@old")
+            self.assertEqual((counts(done), done["ephemeral"], done["undo"], contents(bucket)), ((0, 0, 0), 1, None, {}))
 
 
 class Level8(SnapshotCase):

@@ -147,7 +147,7 @@ static enum catena_status merge(struct cursor *old, struct cursor *new, compare_
         enum compare_result result = order < 0   ? COMPARE_REMOVED
                                      : order > 0 ? COMPARE_ADDED
                                                  : compare_items(a, b);
-        if (!mount_is_journal(key_of(item)) && !visit(context, result, item))
+        if (!mount_is_journal(key_of(item)) && !visit(context, result, item, order <= 0 ? a : NULL))
             break;
         old->at += order <= 0;
         new->at += order >= 0;
@@ -187,9 +187,10 @@ enum catena_status compare_walk(const struct comparison *comparison, compare_vis
 }
 
 static bool note_first(void *context, enum compare_result result,
-                       const struct catena_list_item *item)
+                       const struct catena_list_item *item, const struct catena_list_item *old)
 {
     (void)result;
+    (void)old;
     (void)item;
     *(bool *)context = true;
     return false;

@@ -25,9 +25,11 @@ enum compare_result {
     COMPARE_UNDECIDED, /* the listings do not show whether the values are equal */
 };
 
-/* `item` is the new side's, except with COMPARE_REMOVED. Returning false ends the walk. */
+/* `item` is the new side's, except with COMPARE_REMOVED. `old` is the old side's, or NULL.
+ * Returning false ends the walk. */
 typedef bool (*compare_visit)(void *context, enum compare_result result,
-                              const struct catena_list_item *item);
+                              const struct catena_list_item *item,
+                              const struct catena_list_item *old);
 
 /* Visits each key of either side in order, except the rename journals of mounts. It stops at the
  * first error, so a key is never reported as missing because a listing failed. CATENA_CANCELLED:

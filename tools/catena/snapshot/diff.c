@@ -17,8 +17,9 @@ struct diff {
 };
 
 static bool print_change(void *context, enum compare_result result,
-                         const struct catena_list_item *item)
+                         const struct catena_list_item *item, const struct catena_list_item *old)
 {
+    (void)old;
     struct diff *diff = context;
     diff->has_keys = true;
     if (result == COMPARE_UNDECIDED) {

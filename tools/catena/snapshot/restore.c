@@ -12,9 +12,9 @@
 
 #include "base/lost_fragments.h"
 #include "base/system/clock.h"
+#include "tools/catena/common/snapshots.h"
 #include "tools/catena/common/update.h"
 #include "tools/catena/copy/copy.h"
-#include "tools/catena/mirror/mirror_source.h"
 #include "tools/catena/snapshot/compare.h"
 #include "tools/catena/snapshot/operations.h"
 
@@ -25,6 +25,8 @@ struct restore {
     struct copy copy;              /* threads, messages and counts; `skipped` counts conflicts */
     struct catena_key_range *lost; /* owned: where the snapshot may have had further keys */
     size_t lost_count;
+    _Atomic uint64_t copied_bytes; /* of the objects that could not be restored by reference */
+    _Atomic uint64_t ephemeral;    /* objects that were left out (R179) */
     atomic_bool has_tried_writes;
 };
 
@@ -32,131 +34,205 @@ struct job {
     struct restore *restore;
     enum compare_result difference;
     struct catena_version version; /* that the key must still have, unless it was removed */
+    uint64_t size;                 /* in the snapshot */
+    const char *shown;             /* the name for messages, while the job runs */
     size_t key_length;
     char key[];
 };
 
 /* ---- one key, on a worker ---- */
 
-static struct mirror_result write_key(const struct job *job, uint64_t *ret_bytes)
-{
-    struct restore *restore = job->restore;
-    struct cli *cli = restore->request->cli;
-    struct slice key = slice_of(job->key, job->key_length);
-    struct mirror_destination to = {
-        .client = cli->client, .bucket = restore->request->live.bucket, .key = key};
-    struct catena_op_options op = update_options(cli, to.bucket, key, NULL);
-    op.condition = job->difference == COMPARE_REMOVED ? CATENA_IF_ABSENT : CATENA_IF_VERSION;
-    op.version = job->version;
-    restore->has_tried_writes = true;
-    if (job->difference == COMPARE_ADDED)
-        return mirror_result_of(
-            catena_delete(to.client, to.bucket, key.data, key.length, &op, NULL), "target");
-    struct mirror_source source = {.client = cli->client,
-                                   .bucket = restore->comparison.old_bucket,
-                                   .key = key,
-                                   .pool = &restore->copy.pool};
-    struct mirror_result result = mirror_source_open_stored(&source, 0);
-    struct catena_put_stream *stream = NULL;
-    op.cause = CATENA_CAUSE_COPY;
-    to.op = op;
-    if (result.outcome == MIRROR_DONE)
-        result = mirror_source_stage(&source, &to, false, NULL, &stream);
-    if (result.outcome == MIRROR_DONE)
-        result = mirror_result_of(catena_put_stream_commit(stream, NULL), "target");
-    *ret_bytes = source.size;
-    mirror_source_release(&source);
-    return result;
-}
-
-/* Takes the result. */
-static void report_failure(const struct job *job, struct mirror_result result)
+/* Takes `why`. */
+static void report_failure(const struct job *job, enum cli_exit exit, char *why)
 {
     struct copy *copy = &job->restore->copy;
-    struct text name = {0};
-    text_append(&name, "%s/", job->restore->request->live.bucket);
-    text_append_escaped(&name, slice_of(job->key, job->key_length));
-    /* Unlike other outages, this one concerns a single object. */
-    if (job->restore->comparison.is_partial && result.why != NULL &&
-        strstr(result.why, LOST_FRAGMENTS_TEXT) != NULL)
-        result.exit = CLI_CORRUPT;
-    if (result.outcome != MIRROR_RACED)
-        copy_failed(copy, result.exit,
-                    cli_format("cannot restore %s: %s", text_cstr(&name), result.why));
-    else if (!interrupt_seen())
-        copy_skipped(copy,
-                     cli_format("skipped %s: it changed during the restore", text_cstr(&name)));
-    if (result.exit == CLI_NOT_FOUND ||
-        result.exit == CLI_UNKNOWN) /* the next key would fail too */
+    copy_failed(copy, exit, cli_format("cannot restore %s: %s", job->shown, why));
+    if (exit == CLI_NOT_FOUND || exit == CLI_UNKNOWN) /* the next key would fail too */
         pool_stop(&copy->pool);
-    text_release(&name);
-    free(result.why);
+    free(why);
+}
+
+static void report_race(const struct job *job)
+{
+    if (!interrupt_seen())
+        copy_skipped(&job->restore->copy,
+                     cli_format("skipped %s: it changed during the restore", job->shown));
+}
+
+/* Whether the call has succeeded. If not, that is reported. */
+static bool check(const struct job *job, enum catena_status status, const char *side)
+{
+    if (status == CATENA_OK)
+        return true;
+    if (status == CATENA_NO_KEY || status == CATENA_CONDITION_FAILED ||
+        status == CATENA_NO_UPLOAD || status == CATENA_CANCELLED) {
+        report_race(job);
+        return false;
+    }
+    enum cli_exit exit = cli_exit_of(status);
+    /* Unlike other outages, this one concerns a single object. */
+    if (job->restore->comparison.is_partial &&
+        strstr(catena_error_text(), LOST_FRAGMENTS_TEXT) != NULL)
+        exit = CLI_CORRUPT;
+    report_failure(job, exit == CLI_USAGE ? CLI_FAILED : exit,
+                   cli_format("the %s: %s", side, catena_error_text()));
+    return false;
+}
+
+static struct catena_op_options options_of(const struct job *job)
+{
+    const struct snapshot_request *request = job->restore->request;
+    struct catena_op_options op = update_options(request->cli, request->live.bucket,
+                                                 slice_of(job->key, job->key_length), NULL);
+    op.condition = job->difference == COMPARE_REMOVED ? CATENA_IF_ABSENT : CATENA_IF_VERSION;
+    op.version = job->version;
+    if (job->difference != COMPARE_ADDED)
+        op.cause = CATENA_CAUSE_COPY;
+    return op;
+}
+
+static bool goes_on(void *context, const void *bytes, size_t length)
+{
+    (void)context;
+    (void)bytes;
+    (void)length;
+    return !interrupt_seen();
+}
+
+static enum catena_status open_old(const struct job *job, struct catena_get_stream **ret_stream,
+                                   struct catena_info *ret_info)
+{
+    const struct comparison *comparison = &job->restore->comparison;
+    return catena_get_stream_open(comparison->client, comparison->old_bucket, job->key,
+                                  job->key_length, 0, UINT64_MAX, NULL, ret_stream, ret_info);
+}
+
+static bool copy_back(const struct job *job)
+{
+    const struct snapshot_request *request = job->restore->request;
+    const struct catena_key target = {request->live.bucket, job->key, job->key_length};
+    const struct catena_op_options op = options_of(job);
+    struct catena_info info = {0};
+    struct catena_stage_source source = CATENA_STAGE_SOURCE_INIT;
+    source.info = &info;
+    source.progress = goes_on;
+    struct catena_put_stream *put = NULL;
+    bool is_done = check(job, open_old(job, &source.stream, &info), "source");
+    if (is_done) {
+        enum catena_status status = catena_stage(request->cli->client, &source, &target, &op, &put);
+        is_done = check(job, status, source.has_failed ? "source" : "target") &&
+                  check(job, catena_put_stream_commit(put, NULL), "target");
+    }
+    catena_get_stream_close(source.stream);
+    catena_info_release(&info);
+    return is_done;
+}
+
+/* A restore by reference reads nothing, and must not replace an object by one that is lost. */
+static bool is_readable(const struct job *job)
+{
+    struct catena_get_stream *stream = NULL;
+    enum catena_status status = open_old(job, &stream, NULL);
+    for (size_t length = 1; status == CATENA_OK && length > 0;) {
+        const void *bytes = NULL;
+        status = interrupt_seen() ? CATENA_CANCELLED
+                                  : catena_get_stream_next(stream, SIZE_MAX, &bytes, &length);
+    }
+    bool is_whole = check(job, status, "source");
+    catena_get_stream_close(stream);
+    return is_whole;
+}
+
+/* By reference if the chain can do that (R177), and otherwise as a copy. */
+static void put_back(const struct job *job)
+{
+    struct restore *restore = job->restore;
+    const struct snapshot_request *request = restore->request;
+    const struct catena_snapshot *snapshot = snapshots_find(request->cli, &request->name);
+    if ((snapshot->is_damaged || restore->comparison.is_partial) && !is_readable(job))
+        return;
+    const struct catena_op_options op = options_of(job);
+    enum catena_status status =
+        catena_snapshot_restore(request->cli->client, request->live.bucket, job->key,
+                                job->key_length, snapshot->id, &op, NULL);
+    if (status == CATENA_NO_KEY) {
+        restore->ephemeral++;
+        pool_say(&restore->copy.pool, CLI_OK,
+                 cli_format("left out %s: it was ephemeral, and its lock has ended", job->shown));
+        return;
+    }
+    restore->has_tried_writes = true;
+    bool is_copied = status == CATENA_UNSUPPORTED;
+    if (!(is_copied ? copy_back(job) : check(job, status, "target")))
+        return;
+    restore->copied_bytes += is_copied ? job->size : 0;
+    copy_done(&restore->copy, job->size);
+}
+
+static void delete_new(const struct job *job)
+{
+    struct restore *restore = job->restore;
+    const struct snapshot_request *request = restore->request;
+    const struct catena_op_options op = options_of(job);
+    restore->has_tried_writes = true;
+    enum catena_status status = catena_delete(request->cli->client, request->live.bucket, job->key,
+                                              job->key_length, &op, NULL);
+    if (check(job, status, "target"))
+        restore->copy.removed++;
 }
 
 /* If not, that is reported. A key that is there after all was repaired since the listing. */
 static bool is_surely_new(const struct job *job)
 {
-    struct restore *restore = job->restore;
-    const struct comparison *comparison = &restore->comparison;
+    const struct comparison *comparison = &job->restore->comparison;
     if (!comparison->is_partial)
         return true;
-    struct catena_info info = {0};
     enum catena_status status = catena_stat(comparison->client, comparison->old_bucket, job->key,
-                                            job->key_length, NULL, &info);
-    catena_info_release(&info);
+                                            job->key_length, NULL, NULL);
     if (status == CATENA_CORRUPT)
-        report_failure(job, (struct mirror_result){
-                                MIRROR_REFUSED, CLI_CORRUPT,
-                                cli_format("the snapshot may have lost it, so it stays as it is")});
-    else if (status == CATENA_OK)
-        report_failure(job, mirror_plainly(MIRROR_RACED));
-    else if (status != CATENA_NO_KEY)
-        report_failure(job, mirror_result_of(status, "source"));
+        report_failure(job, CLI_CORRUPT,
+                       cli_format("the snapshot may have lost it, so it stays as it is"));
+    else if (status != CATENA_NO_KEY && check(job, status, "source"))
+        report_race(job);
     return status == CATENA_NO_KEY;
 }
 
 static void restore_key(const struct job *job)
 {
     struct restore *restore = job->restore;
-    struct copy *copy = &restore->copy;
     bool is_deletion = job->difference == COMPARE_ADDED;
     bool is_same = false;
-    uint64_t bytes = 0;
     enum catena_status status = CATENA_OK;
     if (job->difference == COMPARE_UNDECIDED)
         status =
             compare_values(&restore->comparison, slice_of(job->key, job->key_length), &is_same);
-    if (interrupt_seen() || (is_deletion && !is_surely_new(job)))
+    if (interrupt_seen() || (is_deletion && !is_surely_new(job)) ||
+        !check(job, status, "comparison"))
         return;
-    if (status != CATENA_OK) {
-        report_failure(job, mirror_result_of(status, "comparison"));
-    } else if (is_same) {
-        copy->unchanged++;
-    } else if (!copy_only_tells(copy, is_deletion ? "remove" : "restore",
-                                restore->request->live.bucket, job->key)) {
-        struct mirror_result result = write_key(job, &bytes);
-        if (result.outcome != MIRROR_DONE)
-            report_failure(job, result);
-        else if (is_deletion)
-            copy->removed++;
-        else
-            copy_done(copy, bytes);
-    }
+    if (is_same)
+        restore->copy.unchanged++;
+    else if (!copy_only_tells(&restore->copy, is_deletion ? "remove" : "restore",
+                              restore->request->live.bucket, job->key))
+        (is_deletion ? delete_new : put_back)(job);
 }
 
 static void run_job(void *context)
 {
     struct job *job = context;
-    struct copy *copy = &job->restore->copy;
-    if (pool_goes_on(&copy->pool))
+    struct text shown = {0};
+    text_append(&shown, "%s/", job->restore->request->live.bucket);
+    text_append_escaped(&shown, slice_of(job->key, job->key_length));
+    job->shown = text_cstr(&shown);
+    if (pool_goes_on(&job->restore->copy.pool))
         restore_key(job);
+    text_release(&shown);
     free(job);
 }
 
 /* ---- the two passes ---- */
 
 static bool start_job(struct restore *restore, enum compare_result difference,
-                      const struct catena_list_item *item)
+                      const struct catena_list_item *item, const struct catena_list_item *old)
 {
     if (!pool_enter(&restore->copy.pool, 0))
         return false;
@@ -165,24 +241,28 @@ static bool start_job(struct restore *restore, enum compare_result difference,
         (struct job){.restore = restore, .difference = difference, .key_length = item->key_length};
     if (difference != COMPARE_REMOVED)
         job->version = item->version;
+    if (old != NULL)
+        job->size = old->size;
     memcpy(job->key, item->key, item->key_length + 1);
     pool_run(&restore->copy.pool, 0, run_job, job);
     return true;
 }
 
 static bool delete_if_new(void *restore, enum compare_result result,
-                          const struct catena_list_item *item)
+                          const struct catena_list_item *item, const struct catena_list_item *old)
 {
-    return result != COMPARE_ADDED || start_job(restore, result, item);
+    return result != COMPARE_ADDED || start_job(restore, result, item, old);
 }
 
 static bool copy_if_different(void *context, enum compare_result result,
-                              const struct catena_list_item *item)
+                              const struct catena_list_item *item,
+                              const struct catena_list_item *old)
 {
     struct restore *restore = context;
     if (result == COMPARE_SAME)
         restore->copy.unchanged++;
-    return result == COMPARE_SAME || result == COMPARE_ADDED || start_job(restore, result, item);
+    return result == COMPARE_SAME || result == COMPARE_ADDED ||
+           start_job(restore, result, item, old);
 }
 
 static void run_pass(struct restore *restore, compare_visit visit)
@@ -219,7 +299,7 @@ static void add_lost(void *context, const struct catena_key_range *range)
     restore->lost = lost;
 }
 
-/* A lost value within a path is found only when it is copied. */
+/* A lost value within a path is found only when its object is read. */
 static enum cli_exit check_losses(struct restore *restore)
 {
     const struct cli *cli = restore->request->cli;
@@ -325,6 +405,8 @@ static void print_summary(const struct restore *restore)
         (is_dry_run ? json_begin_line : json_begin)(&json, stdout);
         json_number(&json, "restored", restored);
         json_number(&json, "bytes", copy->pool.bytes);
+        json_number(&json, "copied_bytes", restore->copied_bytes);
+        json_number(&json, "ephemeral", restore->ephemeral);
         json_number(&json, "removed", removed);
         json_number(&json, "unchanged", copy->unchanged);
         json_number(&json, "skipped", copy->skipped);
@@ -396,7 +478,7 @@ static enum cli_exit run(struct restore *restore, const struct copy_options *opt
         exit = copy_begin(&restore->copy, cli, options, restore->request->name.typed);
     if (exit != CLI_OK)
         return exit;
-    /* Deletions come first, because under a quota the copies may need the space. */
+    /* Deletions come first, because under a quota the objects that return may need the room. */
     if (cli_value(cli, "keep-new") == NULL)
         run_pass(restore, delete_if_new);
     if (pool_goes_on(&restore->copy.pool))
