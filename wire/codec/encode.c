@@ -1,8 +1,8 @@
 #include "wire/codec/codec.h"
 
-#include <cbor/encoding.h>
-
+#include "base/bytes.h"
 #include "base/contract.h"
+#include "wire/codec/head.h"
 #include "wire/schema.h"
 
 /* When the bytes run out, encoding goes on without writing, to learn the size that is needed. */
@@ -13,62 +13,50 @@ struct encoder {
     bool too_large;
 };
 
-static size_t head_bytes(uint64_t value)
+/* NULL: they do not fit. */
+static inline uint8_t *take(struct encoder *encoder, size_t bytes)
 {
-    if (value < 24)
-        return 1;
-    if (value <= UINT8_MAX)
-        return 2;
-    if (value <= UINT16_MAX)
-        return 3;
-    return value <= UINT32_MAX ? 5 : 9;
-}
-
-static bool has_room(const struct encoder *encoder, size_t bytes)
-{
-    return encoder->used <= encoder->size && encoder->size - encoder->used >= bytes;
-}
-
-static void put_number(struct encoder *encoder, uint64_t value)
-{
-    size_t bytes = head_bytes(value);
-    if (has_room(encoder, bytes)) {
-        size_t written = cbor_encode_uint(value, encoder->out + encoder->used, bytes);
-        POST(written == bytes);
-    }
     encoder->used += bytes;
+    return encoder->used <= encoder->size ? encoder->out + encoder->used - bytes : NULL;
 }
 
-static void put_array_start(struct encoder *encoder, uint64_t count)
+static void put_wide_head(struct encoder *encoder, unsigned major, uint64_t value)
 {
-    size_t bytes = head_bytes(count);
-    if (has_room(encoder, bytes)) {
-        size_t written = cbor_encode_array_start(count, encoder->out + encoder->used, bytes);
-        POST(written == bytes);
+    unsigned width = value <= UINT16_MAX ? (value <= UINT8_MAX ? HEAD_U8 : HEAD_U16)
+                                         : (value <= UINT32_MAX ? HEAD_U32 : HEAD_U64);
+    uint8_t *at = take(encoder, 1 + ((size_t)1 << (width - HEAD_U8)));
+    if (at == NULL)
+        return;
+    at[0] = (uint8_t)(major | width);
+    if (width == HEAD_U8) {
+        at[1] = (uint8_t)value;
+    } else if (width == HEAD_U16) {
+        at[1] = (uint8_t)(value >> 8);
+        at[2] = (uint8_t)value;
+    } else if (width == HEAD_U32) {
+        bytes_put_u32(at + 1, (uint32_t)value);
+    } else {
+        bytes_put_u64(at + 1, value);
     }
-    encoder->used += bytes;
 }
 
-static void put_bool(struct encoder *encoder, bool value)
+static inline void put_head(struct encoder *encoder, unsigned major, uint64_t value)
 {
-    if (has_room(encoder, 1)) {
-        size_t written = cbor_encode_bool(value, encoder->out + encoder->used, 1);
-        POST(written == 1);
+    if (value >= HEAD_U8) {
+        put_wide_head(encoder, major, value);
+        return;
     }
-    encoder->used += 1;
+    if (encoder->used < encoder->size)
+        encoder->out[encoder->used] = (uint8_t)(major | value);
+    encoder->used++;
 }
 
 static void put_bytes(struct encoder *encoder, struct slice bytes)
 {
-    size_t head = head_bytes(bytes.length);
-    if (has_room(encoder, head + bytes.length)) {
-        uint8_t *at = encoder->out + encoder->used;
-        size_t written = cbor_encode_bytestring_start(bytes.length, at, head);
-        POST(written == head);
-        if (bytes.length > 0)
-            memcpy(at + head, bytes.data, bytes.length);
-    }
-    encoder->used += head + bytes.length;
+    put_head(encoder, HEAD_BYTES, bytes.length);
+    uint8_t *at = bytes.length > 0 ? take(encoder, bytes.length) : NULL;
+    if (at != NULL)
+        memcpy(at, bytes.data, bytes.length);
 }
 
 static void put_struct(struct encoder *encoder, const struct wire_schema *schema, const void *base);
@@ -82,34 +70,35 @@ static void put_array(struct encoder *encoder, const struct wire_field *field, c
         encoder->too_large = true;
         return;
     }
-    put_array_start(encoder, count);
+    put_head(encoder, HEAD_ARRAY, count);
     for (uint32_t k = 0; k < count; k++)
         put_struct(encoder, element, elements + k * element->size);
 }
 
-static void put_field(struct encoder *encoder, const struct wire_field *field, const void *base)
+static inline void put_field(struct encoder *encoder, const struct wire_field *field,
+                             const void *base)
 {
     const void *at = wire_field_const(base, field);
     switch (field->kind) {
     case WIRE_KIND_U8:
-        put_number(encoder, *(const uint8_t *)at);
+        put_head(encoder, HEAD_NUMBER, *(const uint8_t *)at);
         break;
     case WIRE_KIND_U32:
-        put_number(encoder, *(const uint32_t *)at);
+        put_head(encoder, HEAD_NUMBER, *(const uint32_t *)at);
         break;
     case WIRE_KIND_U64:
-        put_number(encoder, *(const uint64_t *)at);
+        put_head(encoder, HEAD_NUMBER, *(const uint64_t *)at);
         break;
     case WIRE_KIND_BOOL:
-        put_bool(encoder, *(const bool *)at);
+        put_head(encoder, HEAD_FALSE, *(const bool *)at);
         break;
     case WIRE_KIND_UUID:
         put_bytes(encoder, slice_of(((const struct uuid *)at)->bytes, sizeof(struct uuid)));
         break;
     case WIRE_KIND_ORIGIN:
-        put_array_start(encoder, 2);
-        put_number(encoder, ((const struct origin *)at)->epoch);
-        put_number(encoder, ((const struct origin *)at)->lsn);
+        put_head(encoder, HEAD_ARRAY, 2);
+        put_head(encoder, HEAD_NUMBER, ((const struct origin *)at)->epoch);
+        put_head(encoder, HEAD_NUMBER, ((const struct origin *)at)->lsn);
         break;
     case WIRE_KIND_BYTES: {
         const struct slice *bytes = at;
@@ -128,11 +117,17 @@ static void put_field(struct encoder *encoder, const struct wire_field *field, c
     }
 }
 
+static void put_fields(struct encoder *encoder, const struct wire_field *fields, uint32_t count,
+                       const void *base)
+{
+    for (const struct wire_field *field = fields; field < fields + count; field++)
+        put_field(encoder, field, base);
+}
+
 static void put_struct(struct encoder *encoder, const struct wire_schema *schema, const void *base)
 {
-    put_array_start(encoder, schema->field_count);
-    for (uint32_t i = 0; i < schema->field_count; i++)
-        put_field(encoder, &schema->fields[i], base);
+    put_head(encoder, HEAD_ARRAY, schema->field_count);
+    put_fields(encoder, schema->fields, schema->field_count, base);
 }
 
 static bool is_zero(const struct wire_field *field, const void *base)
@@ -177,10 +172,9 @@ enum err wire_encode(const struct wire_message *message, uint8_t *out, size_t si
     PRE(schema != NULL);
     struct encoder encoder = {.out = out, .size = size};
     uint32_t count = count_fields(schema, &message->u);
-    put_array_start(&encoder, (uint64_t)count + 1);
-    put_number(&encoder, message->type);
-    for (uint32_t i = 0; i < count; i++)
-        put_field(&encoder, &schema->fields[i], &message->u);
+    put_head(&encoder, HEAD_ARRAY, (uint64_t)count + 1);
+    put_head(&encoder, HEAD_NUMBER, message->type);
+    put_fields(&encoder, schema->fields, count, &message->u);
     if (encoder.too_large || encoder.used > BOUND_FRAME_HEADER_BYTES)
         return ERR_TOO_LARGE;
     *ret_bytes = encoder.used;

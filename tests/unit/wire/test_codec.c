@@ -580,6 +580,37 @@ START_TEST(golden_bytes_of_a_message_do_not_change)
 }
 END_TEST
 
+START_TEST(numbers_take_the_shortest_form_of_the_rfc)
+{
+    static const struct {
+        uint64_t number;
+        size_t length;
+        const char *bytes;
+    } forms[] = {
+        {23, 1, "\x17"},
+        {24, 2, "\x18\x18"},
+        {0xff, 2, "\x18\xff"},
+        {0x100, 3, "\x19\x01\x00"},
+        {0xffff, 3, "\x19\xff\xff"},
+        {0x10000, 5, "\x1a\x00\x01\x00\x00"},
+        {0xffffffff, 5, "\x1a\xff\xff\xff\xff"},
+        {0x100000000, 9, "\x1b\x00\x00\x00\x01\x00\x00\x00\x00"},
+        {0xf1e2d3c4b5a69788, 9, "\x1b\xf1\xe2\xd3\xc4\xb5\xa6\x97\x88"},
+    };
+    for (size_t i = 0; i < sizeof forms / sizeof forms[0]; i++) {
+        struct wire_message message = {.type = WIRE_ACK, .u.ack.epoch = forms[i].number};
+        struct bytes wanted = {.data = {0x83, 0x18, 0x20, 0x00}, .length = 4};
+        add(&wanted, forms[i].bytes, forms[i].length);
+        struct buf *header = encode(&message);
+        ck_assert(slice_equal(buf_slice(header), slice_of(wanted.data, wanted.length)));
+        buf_unref(header);
+        ck_assert_int_eq(decode(&wanted, &message), ERR_OK);
+        ck_assert_uint_eq(message.u.ack.epoch, forms[i].number);
+        wire_message_release(&message);
+    }
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("codec");
@@ -607,6 +638,7 @@ int main(void)
     tcase_add_test(tcase, encode_says_how_much_room_it_needs);
     tcase_add_test(tcase, random_bytes_never_crash);
     tcase_add_test(tcase, golden_bytes_of_a_message_do_not_change);
+    tcase_add_test(tcase, numbers_take_the_shortest_form_of_the_rfc);
     suite_add_tcase(suite, tcase);
     SRunner *runner = srunner_create(suite);
     srunner_run_all(runner, CK_NORMAL);
