@@ -1,9 +1,12 @@
 #include "base/text.h"
 
+#include <limits.h>
 #include <stdio.h>
 
 #include "base/buf.h"
 #include "base/contract.h"
+
+enum { DIGITS_MAX = 20 }; /* of 64 bits */
 
 void text_init(struct text *text)
 {
@@ -36,12 +39,66 @@ void text_reserve(struct text *text, size_t more)
     text->capacity = capacity;
 }
 
+/* The digits of a number, at the end of `digits`. */
+static struct slice decimal(unsigned long long value, char digits[DIGITS_MAX])
+{
+    char *first = digits + DIGITS_MAX;
+    do {
+        *--first = (char)('0' + value % 10);
+        value /= 10;
+    } while (value > 0);
+    return slice_of(first, (size_t)(digits + DIGITS_MAX - first));
+}
+
+/* What the beginning of *format stands for. The data are NULL unless that is plain text, %s, %u or
+ * %llu. */
+static struct slice next_piece(const char **format, va_list *arguments, char digits[DIGITS_MAX])
+{
+    const char *at = *format;
+    if (at[0] != '%') {
+        *format = strchrnul(at, '%');
+        return slice_of(at, (size_t)(*format - at));
+    }
+    *format += 2;
+    if (at[1] == 'u')
+        return decimal(va_arg(*arguments, unsigned), digits);
+    if (at[1] == 'l' && at[2] == 'l' && at[3] == 'u') {
+        *format += 2;
+        return decimal(va_arg(*arguments, unsigned long long), digits);
+    }
+    const char *text = at[1] == 's' ? va_arg(*arguments, const char *) : NULL;
+    return text == NULL ? slice_of(NULL, 0) : slice_of_text(text);
+}
+
+/* As vsnprintf, which takes some hundred instructions to begin and more for each conversion. Every
+ * answer of a gateway formats several short texts, so the simplest do without it. */
+static int format_into(char *array, size_t size, const char *format, va_list arguments)
+{
+    char digits[DIGITS_MAX];
+    size_t length = 0;
+    bool is_simple = size > 0 && size <= INT_MAX;
+    va_list copy;
+    va_copy(copy, arguments);
+    for (const char *rest = format; is_simple && *rest != '\0';) {
+        struct slice piece = next_piece(&rest, &copy, digits);
+        is_simple = piece.data != NULL && piece.length < size - length;
+        if (is_simple)
+            memmove(array + length, piece.data, piece.length);
+        length += piece.length;
+    }
+    va_end(copy);
+    if (!is_simple)
+        return vsnprintf(array, size, format, arguments);
+    array[length] = '\0';
+    return (int)length;
+}
+
 void text_append_v(struct text *text, const char *format, va_list arguments)
 {
     va_list copy;
     size_t room = text->capacity - text->length; /* 0 at first */
     va_copy(copy, arguments);
-    int length = vsnprintf(room == 0 ? NULL : text->data + text->length, room, format, copy);
+    int length = format_into(room == 0 ? NULL : text->data + text->length, room, format, copy);
     va_end(copy);
     PRE(length >= 0);
     if ((size_t)length < room) { /* usually: formatted once */
@@ -156,7 +213,7 @@ char *text_format(char *array, size_t size, const char *format, ...)
 {
     va_list arguments;
     va_start(arguments, format);
-    (void)vsnprintf(array, size, format, arguments);
+    (void)format_into(array, size, format, arguments);
     va_end(arguments);
     return array;
 }

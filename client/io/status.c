@@ -171,9 +171,8 @@ enum catena_status status_of_call(const struct cl_submit *submit, enum err err)
 
 char *catena_version_format(struct catena_version version, char *text)
 {
-    (void)snprintf(text, CATENA_VERSION_TEXT_SIZE, "%llu.%llu", (unsigned long long)version.epoch,
-                   (unsigned long long)version.lsn);
-    return text;
+    return text_format(text, CATENA_VERSION_TEXT_SIZE, "%llu.%llu",
+                       (unsigned long long)version.epoch, (unsigned long long)version.lsn);
 }
 
 /* Digits only: strtoull alone would take signs and spaces. */

@@ -1,5 +1,7 @@
 #include "base/text.h"
 
+#include <stdlib.h>
+
 #include "tests/unit/base/suite.h"
 
 START_TEST(empty_text_is_a_string)
@@ -121,6 +123,24 @@ START_TEST(format_cuts_at_the_arrays_end)
 }
 END_TEST
 
+START_TEST(simple_formats_give_what_printf_gives_in_any_room)
+{
+    static const char simple[] = "a 0 4294967295<>18446744073709551615z";
+    static const char mixed[] = "7 b 100% -1   8";
+    for (size_t size = 1; size <= sizeof simple + 1; size++) {
+        char *array = malloc(size);
+        text_format(array, size, "%s %u %u<%s>%lluz", "a", 0U, ~0U, "", ~0ULL);
+        ck_assert_uint_eq(strlen(array), (size < sizeof simple ? size : sizeof simple) - 1);
+        ck_assert_mem_eq(array, simple, strlen(array));
+        text_format(array, size, "%u %s %llu%% %lld %3u", 7U, "b", 100ULL, -1LL, 8U);
+        ck_assert_uint_eq(strlen(array), (size < sizeof mixed ? size : sizeof mixed) - 1);
+        ck_assert_mem_eq(array, mixed, strlen(array));
+        free(array);
+    }
+}
+END_TEST
+
 SUITE_MAIN("base_text", empty_text_is_a_string, text_grows, reserved_room_is_not_moved_by_what_fits,
            escaped_bytes_are_printable, json_strings_are_escaped_and_valid,
-           well_formed_utf8_is_accepted, malformed_utf8_is_refused, format_cuts_at_the_arrays_end)
+           well_formed_utf8_is_accepted, malformed_utf8_is_refused, format_cuts_at_the_arrays_end,
+           simple_formats_give_what_printf_gives_in_any_room)
