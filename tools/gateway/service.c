@@ -37,7 +37,8 @@ static struct s3 *s3_new(struct http_exchange *exchange)
     s3->exchange = exchange;
     s3->request = http_request(exchange);
     uint64_t id = s3->gateway->id_base + atomic_fetch_add(&s3->gateway->id_next, 1);
-    (void)text_format(s3->request_id, sizeof s3->request_id, "%016llX", (unsigned long long)id);
+    for (size_t i = 2 * sizeof id; i > 0; i--, id >>= 4)
+        s3->request_id[i - 1] = "0123456789ABCDEF"[id & 15];
     text_init(&s3->document);
     http_set_context(exchange, s3);
     return s3;

@@ -1,11 +1,15 @@
 #include "tools/shared/digest.h"
 
 #include <openssl/core_names.h>
+#include <openssl/crypto.h>
 #include <openssl/evp.h>
 #include <pthread.h>
 #include <stdlib.h>
 
 enum hmac_kind { HMAC_SHA1, HMAC_SHA256, HMAC_KINDS };
+enum { SIGNING_KEY_BYTES = 32 };
+/* OpenSSL before 3.0.3 does not begin a new message unless it is given a key. */
+enum { KEEPS_KEY_VERSION = 0x30000030 };
 
 static const struct {
     const char *name;
@@ -15,6 +19,7 @@ static const struct {
 /* Fetched once: what EVP_sha256() and the like name is looked up again with every use. */
 static EVP_MD *sha256_method;
 static EVP_MAC *hmac_method;
+static EVP_MAC *siphash_method;
 static pthread_key_t scratch_key;
 static pthread_once_t methods_once = PTHREAD_ONCE_INIT;
 
@@ -23,6 +28,10 @@ static pthread_once_t methods_once = PTHREAD_ONCE_INIT;
 struct scratch {
     EVP_MD_CTX *sha256;
     EVP_MAC_CTX *hmacs[HMAC_KINDS]; /* made when they are first needed */
+    EVP_MAC_CTX *siphash;           /* the same */
+    /* The key that the HMAC of SHA-256 has, if it is of this length. */
+    uint8_t key[SIGNING_KEY_BYTES];
+    bool has_key;
 };
 
 static void free_scratch(void *context)
@@ -31,6 +40,8 @@ static void free_scratch(void *context)
     EVP_MD_CTX_free(scratch->sha256);
     for (unsigned i = 0; i < HMAC_KINDS; i++)
         EVP_MAC_CTX_free(scratch->hmacs[i]);
+    EVP_MAC_CTX_free(scratch->siphash);
+    explicit_bzero(scratch->key, sizeof scratch->key);
     free(scratch);
 }
 
@@ -38,7 +49,8 @@ static void fetch_methods(void)
 {
     sha256_method = EVP_MD_fetch(NULL, "SHA256", NULL);
     hmac_method = EVP_MAC_fetch(NULL, "HMAC", NULL);
-    if (sha256_method == NULL || hmac_method == NULL ||
+    siphash_method = EVP_MAC_fetch(NULL, "SIPHASH", NULL);
+    if (sha256_method == NULL || hmac_method == NULL || siphash_method == NULL ||
         pthread_key_create(&scratch_key, free_scratch) != 0)
         abort();
 }
@@ -80,23 +92,41 @@ static EVP_MAC_CTX *hmac_of(struct scratch *scratch, enum hmac_kind kind)
     return scratch->hmacs[kind];
 }
 
-static void hmac(enum hmac_kind kind, struct slice key, struct slice bytes, uint8_t *digest)
+/* Without `is_new_key`, the context keeps the key that it has. */
+static void mac(EVP_MAC_CTX *context, struct slice key, bool is_new_key, struct slice bytes,
+                uint8_t *digest, size_t length)
 {
-    static const uint8_t empty[1]; /* NULL would mean the key of before */
-    EVP_MAC_CTX *context = hmac_of(scratch(), kind);
-    size_t length = hmac_kinds[kind].bytes;
-    if (EVP_MAC_init(context, key.length > 0 ? key.data : empty, key.length, NULL) != 1 ||
+    static const uint8_t empty[1];
+    const uint8_t *data = key.length > 0 ? key.data : empty;
+    if (EVP_MAC_init(context, is_new_key ? data : NULL, is_new_key ? key.length : 0, NULL) != 1 ||
         EVP_MAC_update(context, bytes.data, bytes.length) != 1 ||
         EVP_MAC_final(context, digest, &length, length) != 1)
         abort();
 }
 
+/* Taking a key costs two of the six blocks of a signature, and requests come in runs of one key. */
 void gw_hmac_sha256(struct slice key, struct slice bytes, uint8_t digest[32])
 {
-    hmac(HMAC_SHA256, key, bytes, digest);
+    struct scratch *own = scratch();
+    bool fits = key.length == sizeof own->key && OpenSSL_version_num() >= KEEPS_KEY_VERSION;
+    bool is_new_key = !fits || !own->has_key || CRYPTO_memcmp(own->key, key.data, key.length) != 0;
+    own->has_key = fits;
+    if (fits)
+        memcpy(own->key, key.data, key.length);
+    else
+        explicit_bzero(own->key, sizeof own->key);
+    mac(hmac_of(own, HMAC_SHA256), key, is_new_key, bytes, digest, hmac_kinds[HMAC_SHA256].bytes);
 }
 
 void gw_hmac_sha1(struct slice key, struct slice bytes, uint8_t digest[20])
 {
-    hmac(HMAC_SHA1, key, bytes, digest);
+    mac(hmac_of(scratch(), HMAC_SHA1), key, true, bytes, digest, hmac_kinds[HMAC_SHA1].bytes);
+}
+
+void gw_siphash(const uint8_t key[16], struct slice bytes, uint8_t digest[16])
+{
+    struct scratch *own = scratch();
+    if (own->siphash == NULL && (own->siphash = EVP_MAC_CTX_new(siphash_method)) == NULL)
+        abort();
+    mac(own->siphash, slice_of(key, 16), true, bytes, digest, 16);
 }

@@ -8,5 +8,7 @@
 void gw_sha256(struct slice bytes, uint8_t digest[32]);
 void gw_hmac_sha256(struct slice key, struct slice bytes, uint8_t digest[32]);
 void gw_hmac_sha1(struct slice key, struct slice bytes, uint8_t digest[20]);
+/* SipHash-2-4 (Aumasson and Bernstein, 2012), for tables whose order nobody may predict. */
+void gw_siphash(const uint8_t key[16], struct slice bytes, uint8_t digest[16]);
 
 #endif

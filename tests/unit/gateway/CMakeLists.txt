@@ -1,4 +1,4 @@
-foreach(name gw_encode gw_http_time)
+foreach(name gw_digest gw_encode gw_http_time)
   catena_unit_test(${name} LIBS catena_gateway_text)
 endforeach()
 foreach(name http/gw_crowd http/gw_http_head http/gw_http_server http/gw_http_tls http/gw_pace http/gw_pool http/gw_turns)

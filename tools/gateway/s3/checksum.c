@@ -299,6 +299,8 @@ enum gw_checksum_kind gw_checksum_by_name(const char *name)
 
 enum gw_checksum_kind gw_checksum_by_header(const char *header)
 {
+    if (!gw_starts_with_ignoring_case(header, "x-amz-checksum-"))
+        return GW_CHECKSUM_NONE;
     for (int i = GW_CHECKSUM_CRC32; i < GW_CHECKSUM_COUNT; i++) {
         if (gw_is_equal_ignoring_case(kinds[i].header, header))
             return (enum gw_checksum_kind)i;

@@ -11,7 +11,7 @@
 #include "tools/gateway/text/encode.h"
 
 enum {
-    HASH_BYTES = 32,
+    HASH_BYTES = 16,
     NAME_MAX_BYTES = 128,
     SECRET_MIN = 8,
     SECRET_MAX = 128,
@@ -171,7 +171,7 @@ static const char *parse_line(char *line, struct gw_keys *keys)
 
 static void hash_name(const struct gw_keys *keys, const char *name, uint8_t *hash)
 {
-    gw_hmac_sha256(slice_of(keys->hash_key, HASH_BYTES), slice_of_text(name), hash);
+    gw_siphash(keys->hash_key, slice_of_text(name), hash);
 }
 
 static int compare_keys(const void *a, const void *b)

@@ -123,9 +123,17 @@ bool gw_is_token(const char *text)
     return end > text && *end == '\0';
 }
 
+/* Each header of a request is compared with many names. Most differ in their first letter already,
+ * whose case is one bit. */
+static bool may_begin_alike(const char *a, const char *b)
+{
+    enum { CASE = 'a' ^ 'A' };
+    return ((a[0] ^ b[0]) & ~CASE) == 0;
+}
+
 bool gw_is_equal_ignoring_case(const char *a, const char *b)
 {
-    return strcasecmp(a, b) == 0;
+    return may_begin_alike(a, b) && strcasecmp(a, b) == 0;
 }
 
 bool gw_starts_with(const char *text, const char *prefix)
@@ -135,7 +143,8 @@ bool gw_starts_with(const char *text, const char *prefix)
 
 bool gw_starts_with_ignoring_case(const char *text, const char *prefix)
 {
-    return strncasecmp(text, prefix, strlen(prefix)) == 0;
+    return prefix[0] == '\0' ||
+           (may_begin_alike(text, prefix) && strncasecmp(text, prefix, strlen(prefix)) == 0);
 }
 
 bool gw_parse_u64(const char *text, uint64_t *ret_value)
