@@ -1,6 +1,7 @@
 #include "chainnode/core/format/rows_codec.h"
 
 #include "base/bytes.h"
+#include "chainnode/core/format/object_key.h"
 #include "chainnode/core/types/cn_internal.h"
 #include "chainnode/core/types/spaces.h"
 #include "chainnode/core/update/update_wire.h"
@@ -77,16 +78,21 @@ struct cn_key cn_key_chain(uint32_t chain)
     return key;
 }
 
-struct cn_key cn_key_object(uint32_t chain, uint64_t bucket, struct slice name)
+void cn_key_set_object(struct cn_key *key, uint32_t chain, uint64_t bucket, struct slice name)
 {
     PRE(name.length <= BOUND_KEY_BYTES);
-    struct cn_key key;
-    key.length = 0;
-    key_u32(&key, chain);
-    key_u64(&key, bucket);
+    key->length = 0;
+    key_u32(key, chain);
+    key_u64(key, bucket);
     if (name.length > 0)
-        memcpy(key.bytes + key.length, name.data, name.length);
-    key.length += name.length;
+        memcpy(key->bytes + key->length, name.data, name.length);
+    key->length += name.length;
+}
+
+struct cn_key cn_key_object(uint32_t chain, uint64_t bucket, struct slice name)
+{
+    struct cn_key key;
+    cn_key_set_object(&key, chain, bucket, name);
     return key;
 }
 
@@ -327,7 +333,8 @@ static void put_extended_object(struct kv_batch *batch, const struct cn_entry *e
         .source_id = update->source_id,
         .born = put->born,
     };
-    struct cn_key key = cn_key_object(update->chain, update->bucket, update->key);
+    struct cn_key key;
+    cn_key_set_object(&key, update->chain, update->bucket, update->key);
     cn_version_row_put(batch, &key, &row, entry->payload);
 }
 
@@ -357,7 +364,8 @@ void cn_object_row_put(struct kv_batch *batch, const struct cn_entry *entry)
     }
     if (put->meta.length > 0)
         memcpy(value + length, put->meta.data, put->meta.length);
-    struct cn_key key = cn_key_object(update->chain, update->bucket, update->key);
+    struct cn_key key;
+    cn_key_set_object(&key, update->chain, update->bucket, update->key);
     kv_batch_put(batch, CN_FAMILY_OBJECTS, cn_key_slice(&key),
                  slice_of(value, length + put->meta.length), entry->payload);
 }

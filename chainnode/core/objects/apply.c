@@ -5,6 +5,7 @@
 #include "chainnode/core/chunks/purge.h"
 #include "chainnode/core/chunks/references.h"
 #include "chainnode/core/chunks/release.h"
+#include "chainnode/core/format/object_key.h"
 #include "chainnode/core/format/rows_codec.h"
 #include "chainnode/core/format/rows_multi.h"
 #include "chainnode/core/format/rows_version.h"
@@ -236,7 +237,8 @@ static void apply_object(struct cn_core *core, struct cn_chain *chain, const str
             !cn_kept_may_own(core, chain, update, &after))
             cn_release_value(core, update, &after, batch);
     } else {
-        struct cn_key key = cn_key_object(chain->id, update->bucket, update->key);
+        struct cn_key key;
+        cn_key_set_object(&key, chain->id, update->bucket, update->key);
         struct cn_row_facts facts = cn_facts_of(&before);
         if (before.exists && !PLANTED(R38_SUM_NOT_ADJUSTED))
             cn_content_row(core, chain, CN_FAMILY_OBJECTS, &key, &facts, false);

@@ -2,6 +2,7 @@
 
 #include "base/hash.h"
 #include "chainnode/core/chunks/references.h"
+#include "chainnode/core/format/object_key.h"
 #include "chainnode/core/format/rows_codec.h"
 #include "chainnode/core/format/rows_sum.h"
 #include "chainnode/core/state/index.h"
@@ -155,7 +156,8 @@ enum err cn_object_state(struct cn_core *core, const struct cn_chain *chain, uin
             cn_object_state_of(entry, ret_state);
         return ERR_OK;
     }
-    struct cn_key row_key = cn_key_object(chain->id, bucket, key);
+    struct cn_key row_key;
+    cn_key_set_object(&row_key, chain->id, bucket, key);
     struct buf *value = NULL;
     enum err err =
         cn_skip_corrupt(core, cn_object_head_get(&core->kv, cn_key_slice(&row_key), &value));

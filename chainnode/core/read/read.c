@@ -5,6 +5,7 @@
 #include "base/sealed.h"
 #include "chainnode/core/chunks/attempts.h"
 #include "chainnode/core/format/gaps.h"
+#include "chainnode/core/format/object_key.h"
 #include "chainnode/core/format/rows_codec.h"
 #include "chainnode/core/integrity/proof.h"
 #include "chainnode/core/objects/object.h"
@@ -213,7 +214,8 @@ static void answer_lost_value(struct cn_core *core, struct cn_chain *chain, uint
 static void answer_from_row(struct cn_core *core, struct cn_chain *chain, uint64_t conn,
                             const struct wire_get *get)
 {
-    struct cn_key key = cn_key_object(chain->id, row_bucket(get), get->key);
+    struct cn_key key;
+    cn_key_set_object(&key, chain->id, row_bucket(get), get->key);
     struct buf *stored = NULL;
     enum err err = ERR_OK;
     if (get->want_value)
@@ -332,6 +334,8 @@ static void answer_snapshot(struct cn_core *core, struct cn_chain *chain, uint64
 static bool is_open(const struct cn_core *core, const struct cn_chain *chain,
                     const struct wire_get *get, uint64_t limit)
 {
+    if (limit <= chain->committed)
+        return false;
     const struct cn_entry *entry = cn_index_key(core, chain, row_bucket(get), get->key, limit);
     if (cn_read_wants_version(get) &&
         (entry == NULL || entry->update.origin.lsn <= chain->committed))
