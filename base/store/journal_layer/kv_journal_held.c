@@ -12,6 +12,8 @@
 enum { HELD_BYTES_MAX = 256 << 10 };
 /* What was made for a larger batch is given back. */
 enum { BATCH_BYTES_KEPT = 1 << 20 };
+/* From about this size on, the value of a record is always moved out of it. */
+enum { LONG_RECORD_BYTES = 2048 };
 
 static void pass_on(struct kv_journal *journal, const struct kv_rocksdb_op *op)
 {
@@ -58,13 +60,19 @@ static void tell_recent(struct kv_journal *journal, const struct kv_rocksdb_op *
     if (journal->recent == NULL)
         return;
     kv_recent_begin(journal->recent);
+    kv_recent_begin(journal->recent_long);
     for (const struct kv_rocksdb_op *op = ops; op < ops + count; op++) {
-        if (has_policy(journal, op->family, KV_JOURNAL_READ_SOON) && is_written &&
-            op->kind == KV_OP_PUT)
-            kv_recent_put(journal->recent, op->family, op->key, op->value);
-        else if (has_policy(journal, op->family, KV_JOURNAL_READ_SOON))
-            kv_recent_forget(journal->recent, op->family, op->key);
+        if (!has_policy(journal, op->family, KV_JOURNAL_READ_SOON))
+            continue;
+        bool is_long = op->value.length >= LONG_RECORD_BYTES;
+        struct kv_recent *own = is_long ? journal->recent_long : journal->recent;
+        kv_recent_forget(is_long ? journal->recent : journal->recent_long, op->family, op->key);
+        if (is_written && op->kind == KV_OP_PUT)
+            kv_recent_put(own, op->family, op->key, op->value);
+        else
+            kv_recent_forget(own, op->family, op->key);
     }
+    kv_recent_end(journal->recent_long);
     kv_recent_end(journal->recent);
 }
 

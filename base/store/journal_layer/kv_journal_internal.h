@@ -20,6 +20,9 @@ struct kv_journal {
     bool is_read_only;
     bool is_on_disk;          /* the store had a journal when it was opened */
     struct kv_recent *recent; /* NULL: no family is read soon */
+    /* Exists with `recent`, for long records. Most of them are replaced by short ones when their
+     * values are moved (D79), and would only push those out of `recent`. */
+    struct kv_recent *recent_long;
 
     /* Set once, when all that follows is ready. Before that, only the writing thread uses it. */
     atomic_bool is_active;

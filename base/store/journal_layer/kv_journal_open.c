@@ -11,7 +11,9 @@
 enum {
     RECENT_SHARE = 4,           /* of the cache */
     RECENT_BYTES_MAX = 1 << 30, /* one allocation, which the kernel must not refuse */
-    ROOM_SEGMENTS = 4,          /* of free space, for a journal to begin */
+    RECENT_LONG_SHARE = 4,      /* of that, in addition: room for two moves by default */
+    RECENT_LONG_BYTES_MIN = 4096,
+    ROOM_SEGMENTS = 4, /* of free space, for a journal to begin */
 };
 
 static uint64_t recent_bytes(const struct kv_journal *journal,
@@ -37,8 +39,13 @@ struct kv_journal *kv_journal_new(const struct kv_journal_options *options,
     journal->held = kv_held_new();
     journal->bases = kv_bases_new();
     uint64_t bytes = recent_bytes(journal, db_options);
-    if (bytes > 0)
+    if (bytes > 0) {
+        uint64_t long_bytes = bytes / RECENT_LONG_SHARE;
         journal->recent = kv_recent_new(bytes);
+        journal->recent_long =
+            kv_recent_new(long_bytes > RECENT_LONG_BYTES_MIN ? long_bytes : RECENT_LONG_BYTES_MIN);
+        bytes += long_bytes;
+    }
     db_options->cache_bytes -= bytes;
     journal->is_on_disk = kv_rocksdb_has_marker(db_options->directory, KV_JOURNAL_MARKER);
     if (journal->is_on_disk) {
@@ -59,6 +66,7 @@ void kv_journal_free(struct kv_journal *journal)
     kv_held_free(journal->held);
     kv_bases_free(journal->bases);
     kv_recent_free(journal->recent);
+    kv_recent_free(journal->recent_long);
     kv_rocksdb_batch_release(&journal->batch);
     kv_rocksdb_batch_release(&journal->passed);
     (void)pthread_mutex_destroy(&journal->writing);

@@ -130,9 +130,12 @@ static inline bool get_above_rocksdb(struct kv_journal *journal, unsigned family
 {
     if (kv_journal_may_have(journal, family) && get_in_memory(journal, family, key, ret_value))
         return true;
-    *ret_value = has_policy(journal, family, KV_JOURNAL_READ_SOON) && journal->recent != NULL
-                     ? kv_recent_get(journal->recent, family, key)
-                     : NULL;
+    *ret_value = NULL;
+    if (!has_policy(journal, family, KV_JOURNAL_READ_SOON) || journal->recent == NULL)
+        return false;
+    *ret_value = kv_recent_get(journal->recent, family, key);
+    if (*ret_value == NULL)
+        *ret_value = kv_recent_get(journal->recent_long, family, key);
     return *ret_value != NULL;
 }
 

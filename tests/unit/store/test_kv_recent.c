@@ -4,7 +4,8 @@
 
 #include "base/bytes.h"
 #include "base/prng.h"
-#include "base/store/kv_store.h"
+#include "base/store/journal_layer/kv_journal.h"
+#include "base/store/kv_store_internal.h"
 #include "base/store/memtable/kv_recent.h"
 #include "base/text.h"
 #include "tests/lib/temp_directory.h"
@@ -142,5 +143,38 @@ START_TEST(readers_see_whole_steps_and_never_go_back)
 }
 END_TEST
 
+static void write_step(const char *key, uint32_t step, size_t length)
+{
+    static uint8_t value[3000];
+    struct kv_batch *batch = kv_batch_new();
+    bytes_put_u32(value, step);
+    kv_batch_put(batch, 0, slice_of_text(key), slice_of(value, length), NULL);
+    ck_assert_int_eq(kv_store_write(store, batch, false, NULL, 0), ERR_OK);
+    kv_batch_free(batch);
+}
+
+START_TEST(long_records_replace_their_short_versions_and_no_others)
+{
+    struct buf *value = NULL;
+    temp_directory_make(root, sizeof root);
+    open_store();
+    kv_store_close(store);
+    open_store();
+    write_step("short", 1, 4);
+    for (uint32_t step = 1; step <= 300; step++) {
+        write_step("changing", step, step % 3 == 0 ? 4 : 3000);
+        ck_assert_uint_eq(step_of("changing"), step);
+    }
+    ck_assert_int_eq(kv_store_flush(store, NULL, 0), ERR_OK);
+    /* RocksDB would have to read an SST file. */
+    ck_assert(kv_journal_get_cached(store->journal, 0, slice_of_text("short"), &value));
+    ck_assert_ptr_nonnull(value);
+    buf_unref(value);
+    kv_store_close(store);
+    temp_directory_remove(root);
+}
+END_TEST
+
 SUITE_MAIN("kv_recent", a_row_is_found_as_it_was_put_last_or_not_at_all,
-           nearly_all_rows_that_fit_are_kept, readers_see_whole_steps_and_never_go_back)
+           nearly_all_rows_that_fit_are_kept, readers_see_whole_steps_and_never_go_back,
+           long_records_replace_their_short_versions_and_no_others)
