@@ -40,7 +40,7 @@ struct catena_stage_source {
     bool appends;
     /* Names the copy, so that a repeat cleans up after a kill: the key's multipart uploads with
      * this label are aborted. One that is still at work gets CATENA_NO_UPLOAD, and can begin again.
-     * NULL: one that names the value of `stream`; with `read`, none. */
+     * "": none. NULL: one that names the value of `stream`; with `read`, none. */
     const char *label;
 
     bool has_failed; /* set by catena_stage(): the failure was the source's, not the target's */

@@ -46,8 +46,8 @@ static inline struct id128 id_of_token(const struct catena_op_options *options)
     return (struct id128){options->token_high, options->token_low};
 }
 
-/* How long the parts of a copy may stay plain chunks (objects/assembly.h). It has to be well below
- * the nodes' --upload-idle. */
+/* How long the parts of a copy may stay plain chunks (objects/assembly.h). It shrinks if the nodes
+ * collect them sooner. */
 enum { ASSEMBLY_PATIENCE_US = 300000000 };
 
 struct catena_client {
@@ -71,7 +71,7 @@ struct catena_client {
     uint32_t timeout_ms;
     uint32_t window_bytes;
     uint32_t requests_max;
-    uint64_t assembly_patience_us;
+    _Atomic uint64_t assembly_patience_us;
     bool knows_encrypted;
     uint64_t host_user;                          /* for direct reads; 0: none */
     struct direct_backoff direct_backoffs[1024]; /* indexed by peer, modulo their number */

@@ -13,6 +13,8 @@ enum {
     CALLS_AT_ONCE = 16,
     LEFTOVERS_MAX = 16,
     LEFTOVERS_US = 2000000, /* their listing asks all chains, and the copy needs only one */
+    PATIENCE_DIVISOR = 16,
+    PATIENCE_US_MIN = 50000,
 };
 
 struct staged {
@@ -32,7 +34,7 @@ struct assembly {
     size_t attached; /* the first so many are parts of the multipart upload */
     uint32_t anchor_chunks;
     bool may_be_open;
-    uint64_t due_us; /* of the next attach() */
+    uint64_t attached_us; /* the last attach(), or the start */
     struct id128 leftovers[LEFTOVERS_MAX];
     size_t leftovers_count;
 };
@@ -44,9 +46,9 @@ struct assembly *assembly_new(struct catena_client *client, const struct target 
     *assembly = (struct assembly){
         .client = client,
         .target = target,
-        .label = label == NULL ? NULL : bytes_copy(label, strlen(label)),
+        .label = label == NULL || label[0] == '\0' ? NULL : bytes_copy(label, strlen(label)),
         .id = {random_u64(), random_u64() | 1U},
-        .due_us = engine_now_us() + client->assembly_patience_us,
+        .attached_us = engine_now_us(),
     };
     return assembly;
 }
@@ -172,19 +174,26 @@ static enum catena_status attach(struct assembly *assembly)
 {
     if (!assembly->may_be_open && assembly->label != NULL)
         abort_leftovers(assembly);
-    assembly->due_us = engine_now_us() + assembly->client->assembly_patience_us;
+    uint64_t waited_us = engine_now_us() - assembly->attached_us;
+    assembly->attached_us += waited_us;
     enum catena_status status = extend_anchor(assembly);
     if (status == CATENA_OK && !assembly->may_be_open)
         status = open_upload(assembly);
     while (status == CATENA_OK && assembly->attached < assembly->count)
         status = attach_some(assembly);
+    /* The nodes' --upload-idle may be shorter than that wait. The next attempt waits less. */
+    uint64_t patience_us = assembly->client->assembly_patience_us;
+    if (status == CATENA_NO_UPLOAD)
+        assembly->client->assembly_patience_us =
+            MIN(patience_us, MAX(waited_us / PATIENCE_DIVISOR, PATIENCE_US_MIN));
     /* Whatever became of these steps, no version was made. */
     return status == CATENA_OUTCOME_UNKNOWN ? CATENA_TIMEOUT : status;
 }
 
 enum catena_status assembly_keep_alive(struct assembly *assembly)
 {
-    bool is_due = assembly != NULL && assembly->count > 0 && engine_now_us() >= assembly->due_us;
+    bool is_due = assembly != NULL && assembly->count > 0 &&
+                  engine_now_us() - assembly->attached_us >= assembly->client->assembly_patience_us;
     return is_due ? attach(assembly) : CATENA_OK;
 }
 

@@ -5,6 +5,7 @@
  *   many               10,000 parts, each with all the metadata that it may have
  *   uploads            uploads listed by prefix, delimiter and page
  *   restamp            the same bytes under other metadata
+ *   slow               a copy of parts that takes longer than the nodes keep idle chunks
  *   race ROUNDS        a conditional completion races a conditional put: exactly one wins
  *   steady KEY SECONDS BYTES
  *                      three parts of that size, completed and read, again and again
@@ -385,6 +386,41 @@ static void finish_one(const char *key, const char *id)
     catena_close(client);
 }
 
+/* The second part arrives at the pace of a slow link, for 8 s. */
+static enum catena_status read_slowly(void *context, struct catena_part *part,
+                                      const void **ret_bytes, size_t *ret_length)
+{
+    static const uint8_t piece[256 << 10];
+    unsigned *reads = context;
+    bool is_end = ++*reads > (part->number == 1 ? 1 : 40);
+    if (part->number == 2)
+        (void)nanosleep(&(struct timespec){.tv_nsec = 200000000}, NULL);
+    *ret_bytes = piece;
+    *ret_length = is_end ? 0 : sizeof piece;
+    *reads = is_end ? 0 : *reads;
+    return CATENA_OK;
+}
+
+/* The nodes' --upload-idle is shorter than the copy, so its first attempt may lose a part. */
+static void copy_slowly(void)
+{
+    struct catena_client *client = parts_client();
+    enum catena_status status = CATENA_NO_UPLOAD;
+    for (unsigned attempt = 0; attempt < 2 && status == CATENA_NO_UPLOAD; attempt++) {
+        unsigned reads = 0;
+        struct catena_put_stream *stream = NULL;
+        struct catena_stage_source source = {
+            .struct_size = sizeof source, .read = read_slowly, .part_count = 2, .context = &reads};
+        status =
+            catena_stage(client, &source, &(struct catena_key){"parts", "slow", 4}, NULL, &stream);
+        if (status == CATENA_OK)
+            status = catena_put_stream_commit(stream, NULL);
+    }
+    parts_expect(status, CATENA_OK, "a slow copy");
+    parts_expect(catena_delete(client, "parts", "slow", 4, NULL, NULL), CATENA_OK, "delete");
+    catena_close(client);
+}
+
 /* "uploads 0 chunks 12 multi 0 purge 0 objects 3" */
 static void count_rows(const char *directory)
 {
@@ -428,6 +464,8 @@ int main(int argc, char **argv)
         list_uploads();
     else if (strcmp(what, "restamp") == 0)
         restamp();
+    else if (strcmp(what, "slow") == 0)
+        copy_slowly();
     else if (strcmp(what, "race") == 0 && argc == 3)
         parts_race((unsigned)strtoul(argv[2], NULL, 10));
     else if (strcmp(what, "steady") == 0 && argc == 5)
@@ -441,8 +479,8 @@ int main(int argc, char **argv)
     else if (strcmp(what, "rows") == 0 && argc == 3)
         count_rows(argv[2]);
     else
-        test_fail("usage: multipart assemble | many | uploads | restamp | race ROUNDS | steady KEY "
-                  "SECONDS "
+        test_fail("usage: multipart assemble | many | uploads | restamp | slow | race ROUNDS | "
+                  "steady KEY SECONDS "
                   "BYTES | "
                   "token KEY WORD | begin KEY | finish KEY ID | rows DIRECTORY");
     return 0;

@@ -18,6 +18,7 @@ run assemble
 run many
 run uploads
 run restamp
+run slow
 run race 100
 
 # Two processes, one token: the second one finds what the first one did.

@@ -185,6 +185,7 @@ static void staged_parts_leave_no_upload_however_they_end(struct scene *scene)
                                &upload));
     OK(catena_multipart_create(AT(scene, "to"), NULL, &upload));
     OK(catena_put_stream_commit(stage_parts(scene, "mine", NULL), NULL));
+    OK(catena_put_stream_commit(stage_parts(scene, "", NULL), NULL));
     scene->client->assembly_patience_us = patience_us;
     OK(catena_multipart_abort(AT(scene, "to"), upload));
     CHECK(count_uploads(scene) == 0);

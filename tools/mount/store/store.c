@@ -477,8 +477,8 @@ static int put_pieces(struct store *store, struct upload *upload)
     enum catena_status status =
         catena_stage(store->client, &source, &target, &upload->options, &stream);
     int error = upload->read_error != 0 ? upload->read_error : upload_errno(store, upload, status);
-    if (error == EIO && source.has_failed && put->source != NULL)
-        return STORE_UNREADABLE;
+    if ((error == EIO || error == ENOENT) && source.has_failed && put->source != NULL)
+        return error == EIO ? STORE_UNREADABLE : STORE_CONFLICT;
     if (error == 0)
         error = make_meta(store, upload);
     if (error == 0)
