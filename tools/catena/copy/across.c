@@ -395,8 +395,7 @@ static bool start(void *context, const struct catena_list_item *item)
     };
     job->has_attributes = job->target != NULL && has_attributes(copy, item, job->target);
     struct slice meta = slice_of(item->meta, item->meta_length);
-    if (job->has_attributes &&
-        metadata_digest(meta, to, SYNC_FROM_OBJECTS) != job->target->metadata)
+    if (job->has_attributes && metadata_digest(meta, SYNC_FROM_OBJECTS) != job->target->metadata)
         job->meta = buf_copy(meta);
     pool_run(&copy->pool, pooled, run_job, job);
     return pool_goes_on(&copy->pool);

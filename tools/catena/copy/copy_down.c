@@ -355,13 +355,12 @@ static bool update_attributes(struct copy *copy, const struct catena_list_item *
 
 /* Whether the object's bytes are there already. If so, the file is given its attributes. */
 static bool has_file(struct copy *copy, const struct catena_list_item *item,
-                     const struct local_place *place)
+                     const struct local_place *place, struct stat status)
 {
-    struct preserved wanted = preserve_permitted(preserve_of_item(item));
-    struct stat status;
+    struct preserved wanted = preserve_of_item(item);
+    if (copy->options->preserves)
+        wanted = preserve_permitted(wanted);
     int fd = -1;
-    if (fstatat(place->directory, place->name, &status, AT_SYMLINK_NOFOLLOW) != 0)
-        return false;
     uint32_t type = status.st_mode & S_IFMT;
     bool is_there =
         (type == (wanted.mode & S_IFMT) || type == download_type(&copy->keep, wanted.mode)) &&
@@ -393,13 +392,18 @@ static void fetch_file(struct tree *tree, const struct catena_list_item *item, c
     struct copy *copy = tree->copy;
     const char *name = name_last_part(key_path);
     bool has_parent = make_directory(tree, key_path, (size_t)(name - key_path), ACCESSPERMS);
-    bool is_nested = has_parent && is_directory_at(tree->parent, name);
+    struct stat status;
+    bool exists = has_parent && fstatat(tree->parent, name, &status, AT_SYMLINK_NOFOLLOW) == 0;
+    bool is_nested = exists && S_ISDIR(status.st_mode);
     char *path = cli_format("%s%s", key_path, is_nested ? "/" NESTED_FILE : "");
     char *whole = copy_path(copy, path);
-    if (is_nested)
+    if (is_nested) {
         has_parent = make_directory(tree, path, strlen(key_path) + 1, ACCESSPERMS);
+        exists =
+            has_parent && fstatat(tree->parent, NESTED_FILE, &status, AT_SYMLINK_NOFOLLOW) == 0;
+    }
     struct local_place place = {tree->parent, name_last_part(path), whole, false};
-    bool is_due = !(has_parent && copy->options->is_sync && has_file(copy, item, &place)) &&
+    bool is_due = !(exists && copy->options->is_sync && has_file(copy, item, &place, status)) &&
                   !copy_only_tells(copy, "fetch", copy->name->bucket, item->key) && has_parent;
     if (is_due && is_nested)
         note_nested(copy, key_path);

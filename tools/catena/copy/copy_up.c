@@ -271,8 +271,7 @@ static void update_if_different(struct tree *tree, const char *path, struct uplo
         return;
     }
     struct slice meta = slice_of(upload->meta, upload->meta_length);
-    bool differs =
-        has_metadata && metadata_digest(meta, upload->key, SYNC_FROM_FILES) != object->metadata;
+    bool differs = has_metadata && !metadata_is_of_file(object->metadata, meta, upload->key);
     if (differs || lacks_attributes(copy, object, &upload->status))
         start_change(tree, path, upload->key, &upload->status, object, differs ? &meta : NULL);
     else
@@ -504,6 +503,7 @@ static enum cli_exit prepare_sync(struct tree *tree)
 {
     const struct local_visitor matcher = {
         .context = tree,
+        .needs_only_types = true,
         .goes_on = goes_on,
         .enter = enter,
         .visit = match_file,
@@ -520,6 +520,7 @@ static void send_tree(struct tree *tree)
 {
     const struct local_visitor sender = {
         .context = tree,
+        .needs_only_types = true,
         .goes_on = goes_on,
         .enter = enter,
         .visit = visit,

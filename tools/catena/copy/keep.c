@@ -333,12 +333,12 @@ static bool has_all(const struct attributes *all, const struct attributes *some,
 {
     for (size_t i = 0; i < some->count; i++) {
         const struct attribute *one = &some->items[i];
-        bool has = is_file_field(one) || is_guessed_type(one, path);
+        bool has = false;
         for (size_t j = 0; j < all->count && !has; j++)
             has = strcmp(all->items[j].name, one->name) == 0 &&
                   slice_equal(slice_of(all->items[j].value, all->items[j].length),
                               slice_of(one->value, one->length));
-        if (!has)
+        if (!has && !is_file_field(one) && !is_guessed_type(one, path))
             return false;
     }
     return true;

@@ -70,10 +70,13 @@ static local_findings walk_directory(const struct local_visitor *visitor,
                                      const struct local_entry *directory);
 
 static local_findings walk_entry(const struct local_visitor *visitor, int parent,
-                                 const char *parent_path, const char *name)
+                                 const char *parent_path, const struct dirent *found)
 {
-    struct local_entry entry = {.parent = parent, .name = name};
-    int why = fstatat(parent, name, &entry.status, AT_SYMLINK_NOFOLLOW) == 0 ? 0 : errno;
+    const char *name = found->d_name;
+    struct local_entry entry = {.parent = parent, .name = name, .status.st_mode = S_IFREG};
+    bool is_known = visitor->needs_only_types && found->d_type == DT_REG;
+    int why =
+        is_known || fstatat(parent, name, &entry.status, AT_SYMLINK_NOFOLLOW) == 0 ? 0 : errno;
     bool is_directory = why == 0 && S_ISDIR(entry.status.st_mode);
     char *path = cli_format("%s%s%s", parent_path, name, is_directory ? "/" : "");
     local_findings findings;
@@ -113,7 +116,7 @@ static local_findings walk_directory(const struct local_visitor *visitor,
         if (entry == NULL)
             break;
         if (strcmp(entry->d_name, ".") != 0 && strcmp(entry->d_name, "..") != 0)
-            below |= walk_entry(visitor, fd, directory->path, entry->d_name);
+            below |= walk_entry(visitor, fd, directory->path, entry);
     }
     (void)closedir(stream);
     if (visitor->leave == NULL || !visitor->goes_on(visitor->context))

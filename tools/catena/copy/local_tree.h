@@ -32,6 +32,7 @@ typedef unsigned local_findings;
 
 struct local_visitor {
     void *context;
+    bool needs_only_types; /* of a regular file, `status` may have nothing else */
     /* False ends the walk. */
     bool (*goes_on)(void *context);
     /* False: the directory is not read, and `leave` is not called for it. */

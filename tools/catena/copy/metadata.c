@@ -22,19 +22,24 @@ static bool counts(unsigned kind, struct slice bytes, enum sync_source source)
            (source == SYNC_FROM_OBJECTS || kind != GW_RECORD_PUBLIC);
 }
 
-uint64_t metadata_digest(struct slice meta, const char *key, enum sync_source source)
+uint64_t metadata_digest(struct slice meta, enum sync_source source)
 {
-    const char *guessed = source == SYNC_FROM_FILES ? content_type_of(key) : NULL;
     uint64_t digest = is_foreign(meta) ? hash_bytes(meta, 0) : 0;
     struct slice bytes;
     unsigned kind = 0;
-    for (size_t offset = 0; gw_records_next(meta, &offset, &kind, &bytes);) {
-        bool is_guessed = kind == GW_RECORD_CONTENT + GW_CONTENT_TYPE && guessed != NULL &&
-                          slice_equal(bytes, slice_of_text(guessed));
-        if (!is_guessed && counts(kind, bytes, source))
+    for (size_t offset = 0; gw_records_next(meta, &offset, &kind, &bytes);)
+        if (counts(kind, bytes, source))
             digest += hash_bytes(bytes, kind);
-    }
     return digest;
+}
+
+bool metadata_is_of_file(uint64_t digest, struct slice meta, const char *key)
+{
+    enum { TYPE = GW_RECORD_CONTENT + GW_CONTENT_TYPE };
+    const char *guessed = content_type_of(key);
+    uint64_t guess = guessed == NULL ? 0 : hash_bytes(slice_of_text(guessed), TYPE);
+    uint64_t own = metadata_digest(meta, SYNC_FROM_FILES);
+    return digest == own || digest == own + guess || digest + guess == own;
 }
 
 bool metadata_replace(struct slice old, struct slice wanted, enum sync_source source, uint8_t *out,

@@ -6,11 +6,14 @@
 #include "base/object_meta.h"
 
 /* A file has no say in what describes the bytes, which may be left over from before an edit, nor in
- * a public ACL, which it cannot hold. The content type that its name gives counts as none. */
+ * a public ACL, which it cannot hold. */
 enum sync_source { SYNC_FROM_FILES, SYNC_FROM_OBJECTS };
 
 /* Does not depend on the order of the records. */
-uint64_t metadata_digest(struct slice meta, const char *key, enum sync_source source);
+uint64_t metadata_digest(struct slice meta, enum sync_source source);
+/* Whether an object with that digest has the file's `meta`. The content type that the key gives
+ * counts as none. */
+bool metadata_is_of_file(uint64_t digest, struct slice meta, const char *key);
 /* Writes `old` with the metadata of `wanted` to `out`, which has GW_META_BYTES_MAX bytes. ETag,
  * checksums and encryption stay. False: one is in a program's own form, or the whole is too long.
  */
