@@ -10,7 +10,6 @@
 #include "base/contract.h"
 #include "base/tls/internal.h"
 #include "base/tls/revoked.h"
-#include "base/tls/vector_gcm.h"
 
 struct tls {
     char *path;
@@ -83,7 +82,7 @@ static struct tls_identity *read_identity(const char *path, struct text *error)
     struct tls_identity *identity = mem_calloc(1, sizeof *identity);
     atomic_init(&identity->references, 1u);
     identity->certificate = certificate;
-    identity->context = SSL_CTX_new_ex(vector_gcm_context(), VECTOR_GCM_PROPERTIES, TLS_method());
+    identity->context = SSL_CTX_new(TLS_method());
     if (configure(identity->context, certificate))
         return identity;
     const char *reason = ERR_reason_error_string(ERR_peek_last_error());

@@ -65,17 +65,12 @@ endmacro()
 
 set(what "Catena is a strongly consistent, S3-compatible object store built on\nchain replication.\n")
 set(same "(= ${PROJECT_VERSION}-${CPACK_DEBIAN_PACKAGE_RELEASE})")
-# Loaded where it is installed, so no program is seen to need it (base/tls/vector_gcm.h).
-set(cipher "")
-if(IPSEC_MB_DIRECTORY)
-  set(cipher ", libipsec-mb1")
-endif()
 package(client catena net "object store: command line"
         "${what}This package contains the catena command, a benchmark and the manual."
-        DEPENDS media-types RECOMMENDS "ca-certificates, catena-server${cipher}" SUGGESTS catena-mount)
+        DEPENDS media-types RECOMMENDS "ca-certificates, catena-server" SUGGESTS catena-mount)
 package(server catena-server net "object store: servers"
         "${what}This package contains the master, the storage node and the S3 gateway,\nwith their systemd units, and the program behind catena salvage."
-        DEPENDS "adduser, catena, procps" RECOMMENDS "ca-certificates${cipher}") # procps: the units reload with /bin/kill
+        DEPENDS "adduser, catena, procps" RECOMMENDS "ca-certificates") # procps: the units reload with /bin/kill
 set(CPACK_DEBIAN_SERVER_PACKAGE_CONTROL_EXTRA ${CMAKE_CURRENT_SOURCE_DIR}/postinst ${CMAKE_CURRENT_SOURCE_DIR}/prerm
                                               ${CMAKE_CURRENT_SOURCE_DIR}/postrm)
 package(library libcatena${PROJECT_VERSION_MAJOR} libs "object store: client library"

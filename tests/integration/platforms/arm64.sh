@@ -7,7 +7,7 @@ needs mmdebstrap aarch64-linux-gnu-gcc qemu-aarch64
 tree=$repository/build-arm64
 sysroot=$tree/sysroot
 
-wanted=$(packages_of build | grep -x 'lib.*-dev' | grep -v ipsec-mb | paste -sd,),check
+wanted=$(packages_of build | grep -x 'lib.*-dev' | paste -sd,),check
 if [ "$(cat "$tree/installed" 2>/dev/null)" != "$wanted" ]; then
     rm -rf "$tree" && mkdir "$tree"
     mmdebstrap --quiet --variant=extract --architectures=arm64 --include="$wanted" bookworm "$sysroot"

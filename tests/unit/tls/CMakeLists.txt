@@ -1,7 +1,3 @@
 foreach(name tls_certificate tls_channel)
   catena_unit_test(${name} LIBS catena_tls SOURCES certificates.c)
 endforeach()
-catena_unit_test(tls_vector_gcm LIBS catena_tls PkgConfig::SSL)
-if(CATENA_TESTS)
-  set_tests_properties(tls_vector_gcm PROPERTIES SKIP_RETURN_CODE 77)
-endif()
