@@ -14,24 +14,28 @@ enum {
  * again with the next: a quarter of the rate of large objects. */
 void gw_memory_keep(void)
 {
-    (void)mallopt(M_TRIM_THRESHOLD, KEPT_BYTES);
+    (void)mallopt(M_TRIM_THRESHOLD, SPARE_BYTES);
     (void)mallopt(M_MMAP_THRESHOLD, KEPT_BYTES);
     daemon_arenas_bound();
 }
 
-/* What stays free between buffers in use never reaches the end of the heap, where glibc trims by
- * itself. malloc_trim() gives whole free pages back wherever they are, but holds the heap's lock:
+/* glibc trims only the end of the heap, and leaves room for the windows of several transfers
+ * there. malloc_trim() gives whole free pages back wherever they are, but holds the heap's lock:
  * so only what was free for some seconds, after a burst and not in it. */
 void gw_memory_tend(struct gw_spare *spare)
 {
-    uint64_t free_bytes = mallinfo2().fordblks;
+    const struct mallinfo2 heap = mallinfo2();
+    uint64_t free_bytes = heap.fordblks;
+    if (spare->seconds == 0 || heap.keepcost < spare->least_at_end)
+        spare->least_at_end = heap.keepcost;
     if (spare->seconds == 0 || free_bytes < spare->least)
         spare->least = free_bytes;
     if (free_bytes < spare->given)
         spare->given = free_bytes; /* the rest was used again */
     if (++spare->seconds < SPARE_SECONDS)
         return;
-    if (spare->least > spare->given + SPARE_BYTES) {
+    if (spare->least > spare->given + SPARE_BYTES ||
+        spare->least_at_end > 2 * (uint64_t)KEPT_BYTES) {
         (void)malloc_trim(KEPT_BYTES);
         spare->given = spare->least;
     }

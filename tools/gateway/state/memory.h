@@ -8,8 +8,9 @@
 void gw_memory_keep(void);
 
 struct gw_spare {
-    uint64_t least; /* bytes that were free all the time since the last decision */
-    uint64_t given; /* free bytes that the system has already */
+    uint64_t least;        /* bytes that were free all the time since the last decision */
+    uint64_t least_at_end; /* those of them at the end of the heap */
+    uint64_t given;        /* free bytes that the system has already */
     unsigned seconds;
 };
 /* Every second: gives back what no request has used for some seconds. */
