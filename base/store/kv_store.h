@@ -102,7 +102,7 @@ void kv_store_close(struct kv_store *store);
 struct kv kv_store_interface(struct kv_store *store);
 
 /* Where the value of a key lies in the value log. False: elsewhere, nowhere, or a get will say what
- * is wrong. For any thread. */
+ * is wrong. It waits until the value is in the page cache. For any thread. */
 bool kv_store_place(struct kv_store *store, unsigned family, struct slice key,
                     struct value_place *ret_place);
 /* Reads `length` bytes of such a value, or fewer at its end. The caller owns them and must verify

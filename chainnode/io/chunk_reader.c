@@ -68,30 +68,49 @@ static void note_reading(struct chunk_reader *reader, uint32_t thread, uint64_t 
     (void)pthread_mutex_unlock(&reader->mutex);
 }
 
-static bool has_told_place(struct chunk_reader *reader, const struct request *request)
+/* `offer` says what was asked for, and gets the place of the record under `key`. */
+static bool has_told_place(struct chunk_reader *reader, uint64_t conn, uint64_t host_user,
+                           struct slice key, struct wire_chunk offer)
 {
-    const struct wire_chunk_get *get = &request->get;
-    uint8_t key[CN_CHUNK_KEY_BYTES];
     struct value_place place;
-    /* An older client would take a block table for bytes of the chunk. */
-    if (!get->knows_blocks || get->host_user == 0 || get->host_user != reader->options.host_user)
-        return false;
-    cn_chunk_key(get->chain, get->upload, get->index, key);
-    if (!reader->options.place(reader->options.context, slice_of(key, sizeof key), &place) ||
+    if (host_user == 0 || host_user != reader->options.host_user ||
+        !reader->options.place(reader->options.context, key, &place) ||
         place.length < WIRE_CHUNK_CHECKSUM_BYTES || strlen(place.file) > BOUND_DIRECT_PATH_BYTES)
         return false;
-    struct wire_message message = {.type = WIRE_CHUNK};
-    message.u.chunk = (struct wire_chunk){.request = get->request,
-                                          .index = get->index,
-                                          .place = {.file = slice_of_text(place.file),
-                                                    .offset = place.offset,
-                                                    .length = place.length,
-                                                    .checksum = place.checksum,
-                                                    .chain = get->chain,
-                                                    .upload = get->upload}};
+    offer.place.file = slice_of_text(place.file);
+    offer.place.offset = place.offset;
+    offer.place.length = place.length;
+    offer.place.checksum = place.checksum;
+    const struct wire_message message = {.type = WIRE_CHUNK, .u.chunk = offer};
     count(reader, ERR_OK, place.length - WIRE_CHUNK_CHECKSUM_BYTES);
-    reader->options.reply(reader->options.context, request->conn, &message);
+    reader->options.reply(reader->options.context, conn, &message);
     return true;
+}
+
+static bool has_offered_chunk(struct chunk_reader *reader, const struct request *request)
+{
+    const struct wire_chunk_get *get = &request->get;
+    const struct wire_chunk offer = {.request = get->request,
+                                     .index = get->index,
+                                     .place = {.chain = get->chain, .upload = get->upload}};
+    uint8_t key[CN_CHUNK_KEY_BYTES];
+    cn_chunk_key(get->chain, get->upload, get->index, key);
+    /* An older client would take a block table for bytes of the chunk. */
+    return get->knows_blocks &&
+           has_told_place(reader, request->conn, get->host_user, slice_of(key, sizeof key), offer);
+}
+
+static bool has_offered_fragment(struct chunk_reader *reader, const struct request *request)
+{
+    const struct wire_fragment_get *get = &request->fragment;
+    const struct wire_chunk offer = {
+        .request = get->request,
+        .index = get->stripe.index,
+        .place = {.is_fragment = true, .stripe = get->stripe, .slot = get->slot}};
+    const struct cn_fragment_name name = {get->stripe, get->slot};
+    const struct cn_fragment_key key = cn_fragment_key(CN_FRAGMENTS, &name, CN_SCOPE_STRIPE);
+    return get->length == 0 && has_told_place(reader, request->conn, get->host_user,
+                                              cn_fragment_key_slice(&key), offer);
 }
 
 static void serve(struct chunk_reader *reader, uint32_t thread, const struct request *request)
@@ -101,7 +120,7 @@ static void serve(struct chunk_reader *reader, uint32_t thread, const struct req
     note_reading(reader, thread, clock_monotonic_us());
     bool has_blocks =
         cn_answer_blocks(options->read_part, options->context, &request->get, &answer);
-    if (!has_blocks && has_told_place(reader, request)) {
+    if (!has_blocks && has_offered_chunk(reader, request)) {
         note_reading(reader, thread, 0);
         return;
     }
@@ -129,6 +148,10 @@ static void serve_fragment(struct chunk_reader *reader, uint32_t thread,
     const struct cn_fragment_name name = {request->fragment.stripe, request->fragment.slot};
     struct cn_chunk_answer answer;
     note_reading(reader, thread, clock_monotonic_us());
+    if (has_offered_fragment(reader, request)) {
+        note_reading(reader, thread, 0);
+        return;
+    }
     enum err err = cn_answer_fragment(options->kv, options->read_part, options->context,
                                       &request->fragment, &answer);
     note_reading(reader, thread, 0);

@@ -69,11 +69,16 @@ static void refuse(struct node *node, uint64_t conn, uint64_t request, enum err 
 static bool submit_read(struct node *node, const struct inbound *inbound,
                         const struct wire_message *message)
 {
-    if (message->type == WIRE_FRAGMENT_GET)
-        return chunk_reader_submit_fragment(node->reader, inbound->conn, &message->u.fragment_get);
-    struct wire_chunk_get request = message->u.chunk_get;
     /* A segment has the values of all buckets. */
-    if (inbound->holder.is_proven && inbound->holder.role == CERTIFICATE_CLIENT)
+    bool gets_no_place = inbound->holder.is_proven && inbound->holder.role == CERTIFICATE_CLIENT;
+    if (message->type == WIRE_FRAGMENT_GET) {
+        struct wire_fragment_get request = message->u.fragment_get;
+        if (gets_no_place)
+            request.host_user = 0;
+        return chunk_reader_submit_fragment(node->reader, inbound->conn, &request);
+    }
+    struct wire_chunk_get request = message->u.chunk_get;
+    if (gets_no_place)
         request.host_user = 0;
     return chunk_reader_submit(node->reader, inbound->conn, &request);
 }

@@ -115,6 +115,9 @@ static bool run_effects(struct catena_client *client, bool may_call_back)
             else if (effect->message.type == WIRE_CHUNK_GET &&
                      direct_should_ask(backoff_of(client, effect->peer)))
                 effect->message.u.chunk_get.host_user = client->host_user;
+            else if (effect->message.type == WIRE_FRAGMENT_GET &&
+                     direct_should_ask(backoff_of(client, effect->peer)))
+                effect->message.u.fragment_get.host_user = client->host_user;
             /* A lost message is legal: the core hears of the connection's end. */
             (void)links_send(client->links, effect->peer, &effect->message);
             break;
@@ -231,8 +234,9 @@ static bool drain_queues(struct catena_client *client, bool may_call_back)
 static bool complete(struct catena_client *client, uint32_t peer, struct wire_message *message)
 {
     struct wire_message again;
-    if (client->host_user == 0 || !direct_is_offered(message) ||
-        direct_read(backoff_of(client, peer), message, &again))
+    if (client->host_user == 0 && message->type == WIRE_CHUNK)
+        message->u.chunk.place.file.length = 0; /* the core would take its payload for verified */
+    if (!direct_is_offered(message) || direct_read(backoff_of(client, peer), message, &again))
         return true;
     (void)links_send(client->links, peer, &again);
     return false;

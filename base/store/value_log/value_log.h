@@ -253,7 +253,7 @@ struct value_place {
     uint64_t checksum;
 };
 
-/* False: the file is not there. */
+/* False: the path of the directory is not known. */
 bool value_log_place(const struct value_log *log, const struct value_pointer *pointer,
                      size_t key_length, struct value_place *ret_place);
 

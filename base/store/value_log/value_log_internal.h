@@ -95,6 +95,7 @@ struct collection {
 
 struct value_log {
     char *directory;
+    char *real_directory; /* absolute, without links; NULL: not known */
     uint64_t segment_bytes;
     struct value_log_system system;
     enum err latched;

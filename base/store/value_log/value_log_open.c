@@ -6,6 +6,7 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <stdlib.h>
 #include <unistd.h>
 
 #include "base/buf.h"
@@ -148,6 +149,7 @@ enum err value_log_open(const struct value_log_options *options, struct value_lo
     if (err == ERR_OK) {
         log->directory_fd = open(log->directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
         err = log->directory_fd < 0 ? err_of_errno(errno) : ERR_OK;
+        log->real_directory = realpath(log->directory, NULL);
     }
     if (err != ERR_OK) {
         if (ret_text != NULL)
@@ -197,6 +199,7 @@ void value_log_close(struct value_log *log)
     mem_free(log->files);
     mem_free(log->collection.walk.window);
     mem_free(log->directory);
+    free(log->real_directory);
     mem_free(log);
 }
 

@@ -1,7 +1,7 @@
 /* Reading: open files that are kept, and who is inside. */
 #include <errno.h>
 #include <fcntl.h>
-#include <stdlib.h>
+#include <string.h>
 #include <sys/mman.h>
 #include <sys/uio.h>
 #include <unistd.h>
@@ -11,6 +11,7 @@
 #include "base/store/value_log/value_log_internal.h"
 #include "base/system/clock.h"
 #include "base/system/disk_read.h"
+#include "base/text.h"
 
 /* ---- readers ---- */
 
@@ -180,7 +181,7 @@ static struct segment_file *file_take_open(struct value_log *log, uint64_t id)
 /* False also if the kernel does not say. */
 static bool lacks_pages(int fd, uint64_t offset, size_t length)
 {
-    unsigned char is_there[256];
+    unsigned char is_there[512];
     size_t page_bytes = (size_t)sysconf(_SC_PAGESIZE);
     size_t skipped = offset % page_bytes;
     size_t pages = (skipped + length + page_bytes - 1) / page_bytes;
@@ -230,16 +231,40 @@ bool value_log_place(const struct value_log *log, const struct value_pointer *po
     ret_place->offset = pointer->offset + RECORD_HEADER_BYTES + key_length;
     ret_place->length = pointer->length;
     ret_place->checksum = pointer->checksum;
-    return realpath(segment_path(log, pointer->segment, path), ret_place->file) != NULL;
+    if (log->real_directory == NULL)
+        return false;
+    (void)text_format(ret_place->file, sizeof ret_place->file, "%s%s", log->real_directory,
+                      strrchr(segment_path(log, pointer->segment, path), '/'));
+    return true;
 }
 
+/* Reads the last `length` bytes of the value, for the page cache. */
+static void load_end(struct value_log *log, const struct value_pointer *pointer, uint64_t offset,
+                     size_t length)
+{
+    struct buf *bytes = buf_new(length);
+    (void)segment_read(log, pointer->segment, offset + pointer->length - length, bytes->data,
+                       length);
+    buf_unref(bytes);
+}
+
+/* Waiting for the last page saves a copy. The kernel may cut the advice short, though, and a disk
+ * may finish the pages in any order. */
 void value_log_prefetch(struct value_log *log, const struct value_pointer *pointer,
                         size_t key_length)
 {
-    struct buf *value = buf_new(pointer->length);
-    (void)segment_read(log, pointer->segment, pointer->offset + RECORD_HEADER_BYTES + key_length,
-                       value->data, value->length);
-    buf_unref(value);
+    struct segment_file *place = NULL;
+    int fd = -1;
+    if (file_take(log, pointer->segment, &fd, &place) != ERR_OK)
+        return;
+    uint64_t offset = pointer->offset + RECORD_HEADER_BYTES + key_length;
+    if (pointer->length > 0 && lacks_pages(fd, offset, pointer->length)) {
+        (void)posix_fadvise(fd, (off_t)offset, (off_t)pointer->length, POSIX_FADV_WILLNEED);
+        load_end(log, pointer, offset, 1);
+        if (lacks_pages(fd, offset, pointer->length))
+            load_end(log, pointer, offset, pointer->length);
+    }
+    file_return(log, fd, place);
 }
 
 struct disk_meter *value_log_meter(struct value_log *log)

@@ -146,6 +146,8 @@ static bool chunk_is_intact(const struct cl_submit *in, const struct wire_chunk 
 {
     struct wire_block_table table;
     *ret_offset = 0;
+    if (chunk->place.file.length > 0) /* the driver has read it there, and verified it (D53) */
+        return bytes.length == in->size;
     if (chunk->block_table.length == 0)
         return bytes.length == in->size && checksum_bytes(bytes) == chunk->checksum;
     if (!wire_block_table_decode(chunk->block_table, chunk->checksum, &table) ||

@@ -3,37 +3,57 @@
 #include <sys/uio.h>
 #include <unistd.h>
 
+#include "base/bytes.h"
 #include "base/hash.h"
 #include "base/system/file.h"
 #include "base/text.h"
 #include "client/io/direct.h"
 #include "tests/lib/temp_directory.h"
 #include "tests/unit/base/suite.h"
+#include "wire/stripe.h"
 
-static const char contents[] = "head\0\0\0\0\0\0\0\7chunk";
 enum { OFFSET = 4, LENGTH = 13 };
+static uint8_t contents[OFFSET + WIRE_STUB_BYTES_MAX + WIRE_CHUNK_HEADER_BYTES_MAX + 5];
 
 static char directory[100];
 static char path[160];
 static struct direct_backoff backoff;
 
-/* Of a new file with that name, with everything else as a node would say it. */
-static struct wire_message offer_of(const char *name)
+/* Writes the record of "chunk" as chunk 6, with blocks of that size, and returns its length. */
+static uint32_t make_record(uint8_t *record, uint32_t block_bytes)
+{
+    const struct slice bytes = slice_of_text("chunk");
+    const struct wire_chunk_id id = {{11, 22}, 6};
+    bytes_put_u64(record, checksum_bytes(bytes));
+    size_t header =
+        8 +
+        wire_block_table_build(id, bytes, checksum_bytes(bytes), block_bytes, record + 8).length;
+    memcpy(record + header, bytes.data, bytes.length);
+    return (uint32_t)(header + bytes.length);
+}
+
+/* Of a new file with that name and `contents`, with everything else as a node would say it. */
+static struct wire_message offer_of_row(const char *name, uint32_t length)
 {
     temp_directory_make(directory, sizeof directory);
     text_format(path, sizeof path, "%s/%s", directory, name);
-    ck_assert_int_eq(file_write(path, slice_of(contents, OFFSET + LENGTH)), ERR_OK);
+    ck_assert_int_eq(file_write(path, slice_of(contents, OFFSET + length)), ERR_OK);
     struct wire_message offer = {.type = WIRE_CHUNK};
     offer.u.chunk = (struct wire_chunk){
         .request = 5,
         .index = 6,
         .place = {.file = slice_of_text(path),
                   .offset = OFFSET,
-                  .length = LENGTH,
-                  .checksum = checksum_bytes(slice_of(contents + OFFSET, LENGTH)),
+                  .length = length,
+                  .checksum = checksum_bytes(slice_of(contents + OFFSET, length)),
                   .chain = 3,
                   .upload = {11, 22}}};
     return offer;
+}
+
+static struct wire_message offer_of(const char *name)
+{
+    return offer_of_row(name, make_record(contents + OFFSET, 0));
 }
 
 static void expect_asked_again(struct wire_message *offer)
@@ -90,6 +110,88 @@ START_TEST(what_is_gone_short_or_different_is_asked_for_again)
 }
 END_TEST
 
+static bool is_read(struct wire_message offer, struct wire_message *ret_again)
+{
+    bool is_done = direct_read(&backoff, &offer, ret_again);
+    ck_assert(slice_equal(buf_slice(offer.payload), slice_of_text(is_done ? "chunk" : "")));
+    ck_assert(!is_done || offer.u.chunk.checksum == checksum_bytes(buf_slice(offer.payload)));
+    buf_unref(offer.payload);
+    return is_done;
+}
+
+/* The core does not verify again. The row's checksum fits each time, as if the node had stored it
+ * so. */
+START_TEST(a_flipped_bit_is_found_anywhere_in_a_record)
+{
+    struct wire_message again;
+    for (uint32_t block_bytes = 0; block_bytes <= 2; block_bytes += 2) {
+        uint32_t length = make_record(contents + OFFSET, block_bytes);
+        for (uint32_t at = OFFSET; at < OFFSET + length; at++) {
+            contents[at] ^= 1;
+            ck_assert(!is_read(offer_of_row("0001.seg", length), &again));
+            contents[at] ^= 1;
+            temp_directory_remove(directory);
+        }
+    }
+}
+END_TEST
+
+START_TEST(an_intact_record_of_another_chunk_is_not_taken)
+{
+    struct wire_message again;
+    struct wire_message offer = offer_of_row("0001.seg", make_record(contents + OFFSET, 2));
+    ck_assert_int_eq(is_read(offer, &again), can_read_without_waiting());
+    offer.u.chunk.index++;
+    ck_assert(!is_read(offer, &again));
+    offer.u.chunk.index--;
+    offer.u.chunk.place.upload.low++;
+    ck_assert(!is_read(offer, &again));
+    temp_directory_remove(directory);
+}
+END_TEST
+
+START_TEST(a_fragment_is_verified_by_the_stub_of_its_stripe)
+{
+    struct wire_message again;
+    struct wire_stub stub = {
+        .stripe = {.group = 1, .upload = {11, 22}, .attempt = {4, 5}, .index = 6},
+        .shape = {4, 2},
+        .size = 20};
+    stub.checksums[wire_fragment_number(&stub.stripe, 6, 3)] =
+        checksum_bytes(slice_of_text("chunk"));
+    wire_stub_seal(&stub);
+    uint32_t length = (uint32_t)wire_stub_encode(&stub, contents + OFFSET).length;
+    length += make_record(contents + OFFSET + length, 2);
+    struct wire_message offer = offer_of_row("0001.seg", length);
+    struct wire_chunk_place *place = &offer.u.chunk.place;
+    place->is_fragment = true;
+    place->stripe = stub.stripe;
+    for (place->slot = 0; place->slot < 8; place->slot++)
+        ck_assert_int_eq(is_read(offer, &again), place->slot == 3 && can_read_without_waiting());
+    place->slot = 3;
+    place->stripe.digest++;
+    ck_assert(!is_read(offer, &again));
+    const struct wire_fragment_get *get = &again.u.fragment_get;
+    ck_assert(again.type == WIRE_FRAGMENT_GET && get->host_user == 0 && get->length == 0);
+    ck_assert(get->request == 5 && get->slot == 3 &&
+              wire_stripe_equal(&get->stripe, &place->stripe));
+    temp_directory_remove(directory);
+}
+END_TEST
+
+START_TEST(asking_pauses_if_the_path_names_another_file_here)
+{
+    struct wire_message offer = offer_of("0001.seg");
+    struct wire_message again;
+    backoff = (struct direct_backoff){0};
+    offer.u.chunk.place.checksum++;
+    for (unsigned i = 0; i < DIRECT_FAILURES_MAX; i++)
+        ck_assert(direct_should_ask(&backoff) && !is_read(offer, &again));
+    ck_assert(!direct_should_ask(&backoff));
+    temp_directory_remove(directory);
+}
+END_TEST
+
 START_TEST(other_files_are_not_read)
 {
     char link[160];
@@ -132,4 +234,8 @@ START_TEST(asking_pauses_while_files_are_out_of_reach)
 END_TEST
 
 SUITE_MAIN("direct", asking_pauses_while_files_are_out_of_reach, a_place_becomes_the_chunk,
-           what_is_gone_short_or_different_is_asked_for_again, other_files_are_not_read)
+           what_is_gone_short_or_different_is_asked_for_again, other_files_are_not_read,
+           a_flipped_bit_is_found_anywhere_in_a_record,
+           an_intact_record_of_another_chunk_is_not_taken,
+           a_fragment_is_verified_by_the_stub_of_its_stripe,
+           asking_pauses_if_the_path_names_another_file_here)

@@ -220,6 +220,19 @@ START_TEST(only_a_client_that_knows_block_tables_reads_directly)
 }
 END_TEST
 
+START_TEST(the_place_of_a_fragment_says_what_to_ask_for_otherwise)
+{
+    const struct wire_fragment_get get = {
+        .request = 4, .stripe = {.group = 5, .digest = 6}, .slot = 3, .host_user = 77};
+    ck_assert(chunk_reader_submit_fragment(reader, 9, &get));
+    wait_for_replies(1);
+    ck_assert(fake.replies[0].type == WIRE_CHUNK && fake.replies[0].u.chunk.request == 4);
+    const struct wire_chunk_place *place = &fake.replies[0].u.chunk.place;
+    ck_assert(place->length == 13 && place->is_fragment && place->slot == 3);
+    ck_assert(place->stripe.group == 5 && place->stripe.digest == 6);
+}
+END_TEST
+
 static void assert_refused(uint64_t request, enum err err)
 {
     wait_for_replies(1);
@@ -348,6 +361,7 @@ int main(void)
     tcase_add_test(tcase, a_chunk_that_does_not_match_its_checksum_never_leaves);
     tcase_add_test(tcase, a_row_too_short_for_a_checksum_is_corrupt);
     tcase_add_test(tcase, only_a_client_that_knows_block_tables_reads_directly);
+    tcase_add_test(tcase, the_place_of_a_fragment_says_what_to_ask_for_otherwise);
     tcase_add_test(tcase, a_missing_chunk_is_gone);
     tcase_add_test(tcase, another_chain_has_other_chunks);
     tcase_add_test(tcase, a_read_error_is_told_and_counted);

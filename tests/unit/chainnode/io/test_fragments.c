@@ -2,6 +2,7 @@
  */
 #include <fcntl.h>
 #include <glob.h>
+#include <sys/mman.h>
 #include <unistd.h>
 
 #include "base/contract.h"
@@ -248,6 +249,29 @@ START_TEST(fragments_do_not_share_a_segment_with_new_chunks)
 }
 END_TEST
 
+/* Whoever is told the place does not wait for the disk (D53). */
+START_TEST(a_value_is_in_the_page_cache_when_its_place_is_told)
+{
+    unsigned char is_there[LARGE / 4096] = {0};
+    size_t page_bytes = (size_t)sysconf(_SC_PAGESIZE);
+    open_store();
+    const struct wire_stripe stripe = put_stripe(0, LARGE);
+    const struct value_place place = place_of(stripe, 3);
+    int fd = open(place.file, O_RDONLY | O_CLOEXEC);
+    ck_assert(fdatasync(fd) == 0 && posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED) == 0);
+    (void)place_of(stripe, 3);
+    size_t skipped = place.offset % page_bytes;
+    size_t length = skipped + place.length;
+    void *map = mmap(NULL, length, PROT_READ, MAP_SHARED, fd, (off_t)(place.offset - skipped));
+    ck_assert(map != MAP_FAILED && mincore(map, length, is_there) == 0);
+    for (size_t page = 0; page * page_bytes < length; page++)
+        ck_assert_uint_eq(is_there[page] & 1U, 1);
+    (void)munmap(map, length);
+    (void)close(fd);
+    remove_store();
+}
+END_TEST
+
 START_TEST(the_scrub_reads_fragments_once_and_finds_corrupt_parity_and_missing_files)
 {
     open_store();
@@ -315,5 +339,6 @@ SUITE_MAIN("test_fragments", the_stored_format_does_not_change,
            every_flipped_bit_and_every_truncation_of_a_record_is_found,
            a_range_reads_and_verifies_only_its_blocks,
            fragments_do_not_share_a_segment_with_new_chunks,
+           a_value_is_in_the_page_cache_when_its_place_is_told,
            the_scrub_reads_fragments_once_and_finds_corrupt_parity_and_missing_files,
            a_corrupt_sst_block_costs_its_fragments_and_the_sums)

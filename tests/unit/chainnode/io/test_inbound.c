@@ -200,7 +200,9 @@ bool chunk_reader_submit(struct chunk_reader *reader, uint64_t conn,
 bool chunk_reader_submit_fragment(struct chunk_reader *reader, uint64_t conn,
                                   const struct wire_fragment_get *request)
 {
-    return chunk_reader_submit(reader, conn, &(struct wire_chunk_get){.request = request->request});
+    return chunk_reader_submit(
+        reader, conn,
+        &(struct wire_chunk_get){.request = request->request, .host_user = request->host_user});
 }
 
 void work_pool_submit(struct work_pool *pool, struct cn_work *work)
@@ -537,11 +539,14 @@ START_TEST(chunk_reads_of_clients_bypass_the_core)
 }
 END_TEST
 
-static uint64_t host_user_passed_on(uint64_t conn)
+static uint64_t host_user_passed_on(uint64_t conn, enum wire_type type)
 {
     struct transport_event event = {.kind = TRANSPORT_MESSAGE, .conn = conn};
-    event.message.type = WIRE_CHUNK_GET;
-    event.message.u.chunk_get.host_user = 77;
+    event.message.type = type;
+    if (type == WIRE_CHUNK_GET)
+        event.message.u.chunk_get.host_user = 77;
+    else
+        event.message.u.fragment_get.host_user = 77;
     fake.host_user = UINT64_MAX;
     node_on_event(&node, &event);
     return fake.host_user;
@@ -552,8 +557,10 @@ START_TEST(the_certificate_of_a_client_gets_bytes_and_no_place)
 {
     open_certified(20, CERTIFICATE_CLIENT, NULL);
     open_certified(21, CERTIFICATE_GATEWAY, NULL);
-    ck_assert_uint_eq(host_user_passed_on(20), 0);
-    ck_assert_uint_eq(host_user_passed_on(21), 77);
+    ck_assert_uint_eq(host_user_passed_on(20, WIRE_CHUNK_GET), 0);
+    ck_assert_uint_eq(host_user_passed_on(21, WIRE_CHUNK_GET), 77);
+    ck_assert_uint_eq(host_user_passed_on(20, WIRE_FRAGMENT_GET), 0);
+    ck_assert_uint_eq(host_user_passed_on(21, WIRE_FRAGMENT_GET), 77);
 }
 END_TEST
 
