@@ -46,11 +46,9 @@ static void shrink(struct flow *flow, uint64_t now_us, uint64_t sent_us, uint64_
     flow->shrunk_us = now_us;
 }
 
-/* The chunk took long although it has met no queue. */
-static bool is_only_far(const struct flow *flow, uint64_t took_us)
+static bool is_far(const struct flow *flow)
 {
-    return took_us > flow->usual_us / 2 && took_us < FLOW_FAR_US &&
-           took_us <= flow->shortest_us + (flow->shortest_us / 4);
+    return flow->shortest_us > flow->usual_us / 2 && flow->shortest_us < FLOW_FAR_US;
 }
 
 void flow_answered(struct flow *flow, uint64_t now_us, uint64_t sent_us, uint64_t bytes,
@@ -59,11 +57,17 @@ void flow_answered(struct flow *flow, uint64_t now_us, uint64_t sent_us, uint64_
     uint64_t took_us = now_us - sent_us;
     learn(flow, now_us, took_us);
     flow->is_overloaded = took_us > FLOW_LONGEST_US;
-    if (flow->is_overloaded)
+    if (flow->is_overloaded) {
         shrink(flow, now_us, sent_us, flow->window_bytes / 2);
-    else if (took_us > flow->usual_us && took_us > 2 * flow->shortest_us)
-        shrink(flow, now_us, sent_us, flow->window_bytes / 4);
-    else if (is_full && is_only_far(flow, took_us))
+        return;
+    }
+    if (took_us > flow->usual_us && took_us > 2 * flow->shortest_us) {
+        if (!is_far(flow) || sent_us >= flow->timely_us)
+            shrink(flow, now_us, sent_us, flow->window_bytes / 4);
+        return;
+    }
+    flow->timely_us = now_us;
+    if (is_full && is_far(flow) && took_us <= flow->shortest_us + (flow->shortest_us / 2))
         resize(flow, flow->window_bytes + bytes);
     else if (is_full) /* another step when a whole window was answered in time */
         resize(flow, flow->window_bytes + bytes * FLOW_STEP_BYTES / flow->window_bytes);
@@ -87,7 +91,7 @@ void flow_stream_moved(struct flow_stream *stream, struct flow_mark mark, uint64
     stream->moved_bytes += bytes;
     uint64_t took_us = now_us - mark.since_us + 1;
     uint64_t far_us = PLANTED(R182_QUEUE_COUNTS) ? took_us : round_trip_us;
-    stream->needed_bytes = 2 * (stream->moved_bytes - mark.moved_bytes) * far_us / took_us;
+    stream->needed_bytes = 3 * (stream->moved_bytes - mark.moved_bytes) * far_us / took_us;
 }
 
 uint64_t flow_stream_bytes(const struct flow_stream *stream, uint64_t most_bytes)

@@ -5,8 +5,10 @@
  * Where a chunk takes long even alone (slow disks, a far server) the limit is twice that time. So
  * the window grows while it is used up and answers come in time, and shrinks when they are late.
  * On a link that is always full, even the shortest time includes a queue, so FLOW_LONGEST_US is
- * late in any case. While a far server's answers show no queue at all, the window doubles in each
- * round trip.
+ * late in any case.
+ *
+ * A step for each round trip is too slow for a far server. Its window doubles while answers show
+ * hardly any queue, and shrinks only if all answers of a round trip were late.
  *
  * Inline values have windows too, but only against overload: theirs aim at FLOW_VALUES_US.
  *
@@ -36,6 +38,7 @@ struct flow {
     uint64_t next_shortest_us;
     uint64_t next_since_us;
     uint64_t shrunk_us;
+    uint64_t timely_us; /* when the last answer came that was not late */
     bool is_overloaded; /* the last answer took more than FLOW_LONGEST_US */
 };
 
@@ -51,9 +54,10 @@ void flow_refused(struct flow *flow, uint64_t now_us, uint64_t sent_us);
 /* The time of a chunk that meets no queue, at most FLOW_FAR_US. 0: not known. */
 uint32_t flow_round_trip_us(const struct flow *flow);
 
-/* The window of one stream (R182): the chunks that it has submitted, sent or not. It is twice what
- * the stream moves in a round trip. So it doubles in each round trip until something else limits
- * the stream, and streams that share a link do not fill it once each. Initially all zero. */
+/* The window of one stream (R182): the chunks that it has submitted, sent or not. It is three times
+ * what the stream moves in a round trip, so more than the server's window if the stream is alone.
+ * It grows until something else limits the stream, and streams that share a link do not fill it
+ * once each. Initially all zero. */
 struct flow_stream {
     uint64_t moved_bytes;
     uint64_t needed_bytes;

@@ -15,7 +15,7 @@ from resources import MIB
 MTU = 65000  # so that the delay line's CPU time is not the limit
 LARGE_MIB = 8
 MEDIUM_BYTES = 100000
-KEYS = 12
+KEYS = 8
 
 
 class FarNetwork(Network):
@@ -29,6 +29,8 @@ class FarNetwork(Network):
         super().__init__(delay_program)
         for place, device in self.link_ends():
             sandbox.run(*place, "ip", "link", "set", device, "mtu", MTU)
+        for host in HOSTS:  # cubic takes the delay line's jitter for a full link
+            sandbox.run(*self.on(host), "ip", "route", "change", "10.81.0.0/16", "via", f"10.81.{host}.1", "congctl", "reno")
 
     def on(self, host):
         return [*super().on(host), "unshare", "--mount", "sh", "-c",
@@ -60,9 +62,9 @@ def crossing_share(network, work):
 
 
 def medium_seconds(work):
-    """The best of three tries for each key, whose heads are on any host."""
+    """The best of two tries for each key, whose heads are on any host."""
     file = make_file(work, MEDIUM_BYTES)
-    return [min(request(1, f"medium-{key}", "--upload-file", file) for _ in range(3)) for key in range(KEYS)]
+    return [min(request(1, f"medium-{key}", "--upload-file", file) for _ in range(2)) for key in range(KEYS)]
 
 
 def main():

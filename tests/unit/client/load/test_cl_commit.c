@@ -150,6 +150,19 @@ START_TEST(a_commit_fails_like_its_chunk_unless_its_token_may_explain_the_quota)
 }
 END_TEST
 
+START_TEST(a_commit_with_a_token_leaves_although_the_quota_has_stopped_all_chunks)
+{
+    struct bench *b = upload(WINDOW + 4, 1);
+    expect_nothing_sent(b, WIRE_PUT);
+    answer_refused(b, expect_sent(b, WIRE_STAGE), ERR_QUOTA, NULL);
+    while (count_sent(b, WIRE_STAGE) > 0)
+        answer_updated(b, expect_sent(b, WIRE_STAGE), ERR_UPLOAD_GONE);
+    answer_updated(b, expect_sent(b, WIRE_PUT), ERR_OK);
+    (void)expect_done(b, COMMIT, ERR_OK);
+    bench_free(b);
+}
+END_TEST
+
 START_TEST(a_commit_is_in_doubt_only_if_a_copy_may_have_run)
 {
     for (int is_refused = 0; is_refused < 2; is_refused++) {
@@ -172,4 +185,5 @@ SUITE_MAIN("cl_commit", chunks_and_commit_take_one_round_trip,
            a_commit_that_overtook_a_chunk_is_repeated_once_under_a_new_number,
            a_new_head_gets_all_of_it_in_order, a_new_connection_gets_all_of_it_in_order,
            a_commit_fails_like_its_chunk_unless_its_token_may_explain_the_quota,
+           a_commit_with_a_token_leaves_although_the_quota_has_stopped_all_chunks,
            a_commit_is_in_doubt_only_if_a_copy_may_have_run)

@@ -137,18 +137,31 @@ static uint64_t stream_window(uint64_t chunk_us, uint32_t far_us, uint64_t most_
     return flow_stream_bytes(&stream, most_bytes);
 }
 
-START_TEST(a_stream_takes_twice_what_its_share_of_the_link_holds)
+START_TEST(a_stream_takes_three_times_what_its_share_of_the_link_holds)
 {
     ck_assert_uint_eq(stream_window(1000, 60000, MOST), MOST);
     ck_assert_uint_eq(stream_window(1000, 60000, 2ULL * CHUNK), 2ULL * CHUNK);
-    ck_assert_uint_eq((stream_window(12000, 60000, MOST) + (CHUNK / 2)) / CHUNK, 10);
+    ck_assert_uint_eq((stream_window(12000, 60000, MOST) + (CHUNK / 2)) / CHUNK, 15);
     ck_assert_uint_eq(stream_window(100000, 60000, MOST), FLOW_FIRST_BYTES); /* one of many */
-    ck_assert_uint_eq(stream_window(2000, 3000, MOST), FLOW_FIRST_BYTES);    /* nearby */
+    ck_assert_uint_eq(stream_window(2500, 3000, MOST), FLOW_FIRST_BYTES);    /* nearby */
 }
 END_TEST
 
-SUITE_MAIN("cl_flow", a_long_link_is_filled_in_three_round_trips,
-           a_stream_takes_twice_what_its_share_of_the_link_holds, a_slow_server_has_a_short_line,
-           a_fast_server_gets_more, a_server_far_away_is_kept_busy,
+START_TEST(single_late_answers_of_a_far_server_are_no_queue)
+{
+    struct server server = {.now_us = SECOND};
+    flow_init(&server.flow, MOST);
+    (void)serve(&server, SECOND, 1000, 60000);
+    flow_answered(&server.flow, server.now_us + 1000, server.now_us - 150000, CHUNK, true);
+    ck_assert_uint_eq(server.flow.window_bytes, MOST);
+    (void)serve(&server, 5ULL * SECOND, 30000, 60000); /* the link holds three chunks now */
+    ck_assert_uint_le(server.length, 6);
+}
+END_TEST
+
+SUITE_MAIN("cl_flow", single_late_answers_of_a_far_server_are_no_queue,
+           a_long_link_is_filled_in_three_round_trips,
+           a_stream_takes_three_times_what_its_share_of_the_link_holds,
+           a_slow_server_has_a_short_line, a_fast_server_gets_more, a_server_far_away_is_kept_busy,
            what_was_short_once_is_forgotten, a_standing_queue_does_not_grow,
            an_overloaded_server_gets_one_chunk_at_a_time, two_chunks_may_always_leave)
