@@ -15,6 +15,7 @@ from resources import MIB
 MTU = 65000  # so that the delay line's CPU time is not the limit
 LARGE_MIB = 8
 MEDIUM_BYTES = 100000
+WARM_UP_MIB = 32
 KEYS = 8
 
 
@@ -69,7 +70,7 @@ def medium_seconds(work):
 
 def main():
     parser = options.parser(__doc__)
-    parser.add_argument("--round-trip", type=int, default=40, metavar="MS", help="between two hosts")
+    parser.add_argument("--round-trip", type=int, default=60, metavar="MS", help="between two hosts")
     parser.add_argument("--stream", type=int, default=192, metavar="MIB", help="the size of the streamed object")
     chosen = options.parse(parser)
     work = sandbox.enter()
@@ -84,11 +85,12 @@ def main():
         trips = [seconds / trip for seconds in medium_seconds(work)]
         print(f"round trips between hosts in a PUT of 100 kB: {min(trips):.1f} to {max(trips):.1f}, "
               f"mean {statistics.mean(trips):.1f}", flush=True)
-        key = f"medium-{trips.index(max(trips))}"  # its head is on another host
-        for name, arguments in (("PUT", ["--upload-file", make_file(work, chosen.stream * MIB)]), ("GET", []),
-                                ("copy", ["--request", "PUT", "--header", f"x-amz-copy-source: /data/{key}"])):
-            target = f"medium-{trips.index(sorted(trips)[-2])}" if name == "copy" else key
-            print(f"MiB per round trip of one {name}: {chosen.stream * trip / request(1, target, *arguments):.2f}", flush=True)
+        source, target = (f"medium-{key}" for key in sorted(range(KEYS), key=trips.__getitem__)[-2:])  # with far heads
+        for key in (source, target):  # TCP and the windows start slowly
+            request(1, key, "--upload-file", make_file(work, WARM_UP_MIB * MIB))
+        for name, key, arguments in (("PUT", source, ["--upload-file", make_file(work, chosen.stream * MIB)]),
+                                     ("copy", target, ["--request", "PUT", "--header", f"x-amz-copy-source: /data/{source}"])):
+            print(f"MiB per round trip of one {name}: {chosen.stream * trip / request(1, key, *arguments):.2f}", flush=True)
     finally:
         cluster.stop()
 
