@@ -199,6 +199,15 @@ if $has_attributes; then
     is "['user.catena.content-type']" attribute 'listxattr("before/a.txt")'
     holds '.unchanged == 2' sync before catena:box/labels
     holds '.unchanged == 2' sync catena:box/labels labels
+    # Neither an ACL that the file lacks, nor an entry whose name is too long for a file, is removed.
+    echo $'content-type: text/x-own\nacl: private' >six.catena-meta && ok cp --sidecar six catena:box/labels/a.txt
+    s3 box/labels/bare -T six -H 'x-amz-tagging: k=v' -H "x-amz-meta-$(printf %0250d 0): v"
+    ok cp catena:box/labels/bare labels/bare
+    holds '.unchanged == 2' sync labels catena:box/labels
+    attribute 'setxattr("labels/a.txt", "user.catena.tag.k", b"v")' >/dev/null
+    holds '.files == 1' sync labels catena:box/labels
+    ok cp --sidecar catena:box/labels/a.txt six && is 2 grep -cx -e 'acl: private' -e 'tag.k: v' six.catena-meta
+    rm six.catena-meta
 fi
 
 say "a file that changes while it is read"

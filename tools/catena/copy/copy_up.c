@@ -264,14 +264,15 @@ static void update_if_different(struct tree *tree, const char *path, struct uplo
                                 const struct sync_entry *object)
 {
     struct copy *copy = tree->copy;
-    bool has_metadata = upload->fd >= 0 && keep_has_any(upload->fd);
+    bool has_metadata = upload->fd >= 0 && keep_has_all(upload->fd);
     char *error = NULL;
     if (has_metadata && !upload_describe(upload, copy->cli, &copy->keep, &error)) {
         copy_failed(copy, CLI_FAILED, error);
         return;
     }
     struct slice meta = slice_of(upload->meta, upload->meta_length);
-    bool differs = has_metadata && !metadata_is_of_file(object->metadata, meta, upload->key);
+    bool differs = has_metadata && (!metadata_is_of_file(object->metadata, meta, upload->key) ||
+                                    (metadata_is_private(meta) && !object->is_private));
     if (differs || lacks_attributes(copy, object, &upload->status))
         start_change(tree, path, upload->key, &upload->status, object, differs ? &meta : NULL);
     else

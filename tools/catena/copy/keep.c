@@ -19,6 +19,7 @@
 #include "tools/shared/file_meta.h"
 
 #define CHECKSUM_ATTRIBUTE "user.catena-checksum"
+#define PARTIAL_ATTRIBUTE "user.catena-partial"
 #define CHECKSUM_COMMENT "# checksum of the file: "
 #define USER_PREFIX "meta."
 enum { CHECKSUM_DIGITS = 16 };
@@ -116,6 +117,8 @@ static int write_extended(struct keep *keep, int fd, const char *path,
                           struct attributes *attributes, const char *checksum)
 {
     int why = 0;
+    /* First, while there is room for it. A sync must not take a part for the whole. */
+    bool is_marked = attributes->count > 1 && fsetxattr(fd, PARTIAL_ATTRIBUTE, "", 0, 0) == 0;
     if (checksum != NULL && fsetxattr(fd, CHECKSUM_ATTRIBUTE, checksum, strlen(checksum), 0) != 0) {
         why = errno;
         keep_forget_bytes(attributes);
@@ -130,6 +133,8 @@ static int write_extended(struct keep *keep, int fd, const char *path,
     }
     if (why != 0)
         note_lost(keep, path, why);
+    else if (is_marked)
+        (void)fremovexattr(fd, PARTIAL_ATTRIBUTE);
     return why;
 }
 
@@ -318,18 +323,21 @@ bool keep_read(const struct keep *keep, int fd, const char *path, struct kept *r
 
 /* ---- a file whose bytes stay ---- */
 
-bool keep_has_any(int fd)
+bool keep_has_all(int fd)
 {
     char names[XATTR_LIST_MAX];
     ssize_t length = list_extended(fd, names);
-    for (ssize_t at = 0; at < length; at += (ssize_t)strlen(names + at) + 1)
-        if (is_ours(names + at))
-            return true;
-    return false;
+    bool has_any = false;
+    for (ssize_t at = 0; at < length; at += (ssize_t)strlen(names + at) + 1) {
+        if (strcmp(names + at, PARTIAL_ATTRIBUTE) == 0)
+            return false;
+        has_any |= is_ours(names + at);
+    }
+    return has_any;
 }
 
 /* Whether `all` has each of `some` that counts. */
-static bool has_all(const struct attributes *all, const struct attributes *some, const char *path)
+static bool contains(const struct attributes *all, const struct attributes *some, const char *path)
 {
     for (size_t i = 0; i < some->count; i++) {
         const struct attribute *one = &some->items[i];
@@ -352,7 +360,7 @@ bool keep_differs(int fd, const char *path, struct slice meta)
     attributes_from_meta(meta, &wanted);
     bool differs =
         read_extended(fd, path, &kept, &error) &&
-        !(has_all(&kept.attributes, &wanted, path) && has_all(&wanted, &kept.attributes, path));
+        !(contains(&kept.attributes, &wanted, path) && contains(&wanted, &kept.attributes, path));
     free(error);
     attributes_release(&kept.attributes);
     attributes_release(&wanted);
@@ -368,7 +376,8 @@ bool keep_replace(struct keep *keep, int fd, const struct local_place *place, st
         return false;
     ssize_t length = list_extended(fd, names);
     for (ssize_t at = 0; at < length; at += (ssize_t)strlen(names + at) + 1)
-        if (is_ours(names + at) && fremovexattr(fd, names + at) != 0 && errno != ENODATA)
+        if ((is_ours(names + at) || strcmp(names + at, PARTIAL_ATTRIBUTE) == 0) &&
+            fremovexattr(fd, names + at) != 0 && errno != ENODATA)
             return false;
     bool is_written = keep_write(keep, fd, place, meta, checksum, &error);
     free(error);

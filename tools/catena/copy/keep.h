@@ -44,8 +44,8 @@ bool keep_write(struct keep *keep, int fd, const struct local_place *place, stru
 /* *ret_kept is all zeros before. False: as above. */
 bool keep_read(const struct keep *keep, int fd, const char *path, struct kept *ret_kept,
                char **ret_error);
-/* Whether the file has extended attributes that keep_read() would return. */
-bool keep_has_any(int fd);
+/* Whether the file has extended attributes for keep_read(), and its download lost none. */
+bool keep_has_all(int fd);
 /* Whether the file's extended attributes are not those of `meta`. Mode, owner, times and the
  * content type that the path gives do not count. False on a file system without attributes. */
 bool keep_differs(int fd, const char *path, struct slice meta);

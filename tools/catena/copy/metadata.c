@@ -11,6 +11,17 @@ static bool is_foreign(struct slice meta)
     return file_meta_is_foreign(meta) && !meta_is_sealed(meta);
 }
 
+static bool is_acl(unsigned kind)
+{
+    return kind == GW_RECORD_PRIVATE || kind == GW_RECORD_PUBLIC;
+}
+
+bool metadata_is_private(struct slice meta)
+{
+    struct slice bytes;
+    return meta_records_find(meta, GW_RECORD_PRIVATE, &bytes);
+}
+
 static bool counts(unsigned kind, struct slice bytes, enum sync_source source)
 {
     struct slice name;
@@ -18,8 +29,7 @@ static bool counts(unsigned kind, struct slice bytes, enum sync_source source)
     if (kind == GW_RECORD_USER)
         return gw_records_split(bytes, &name, &value) && !file_meta_owns(name) &&
                (source == SYNC_FROM_OBJECTS || !content_meta_describes_bytes(name));
-    return file_meta_outlives_bytes(kind) &&
-           (source == SYNC_FROM_OBJECTS || kind != GW_RECORD_PUBLIC);
+    return file_meta_outlives_bytes(kind) && (source == SYNC_FROM_OBJECTS || !is_acl(kind));
 }
 
 uint64_t metadata_digest(struct slice meta, enum sync_source source)
@@ -48,15 +58,15 @@ bool metadata_replace(struct slice old, struct slice wanted, enum sync_source so
     struct gw_record_writer writer;
     struct slice bytes;
     unsigned kind = 0;
-    bool is_private = meta_records_find(wanted, GW_RECORD_PRIVATE, &bytes);
+    bool is_private = metadata_is_private(wanted);
     gw_records_begin(&writer, out);
     if (meta_is_sealed(old))
         gw_records_seal(&writer);
     for (size_t offset = 0; gw_records_next(old, &offset, &kind, &bytes);)
-        if (!counts(kind, bytes, source) && !(is_private && kind == GW_RECORD_PUBLIC))
+        if (!counts(kind, bytes, source) && !(is_private && is_acl(kind)))
             gw_records_put(&writer, kind, bytes, (struct slice){0});
     for (size_t offset = 0; gw_records_next(wanted, &offset, &kind, &bytes);)
-        if (counts(kind, bytes, source))
+        if (counts(kind, bytes, source) || kind == GW_RECORD_PRIVATE)
             gw_records_put(&writer, kind, bytes, (struct slice){0});
     *ret_length = writer.length;
     return !writer.is_full && !is_foreign(old) && !is_foreign(wanted);

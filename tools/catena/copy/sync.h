@@ -14,9 +14,10 @@ struct sync_entry {
     char *name;
     /* To see whether it has changed since it was listed. Of a local file: see sync_target.c. */
     struct catena_version version;
-    struct content content; /* these three: of objects only */
+    struct content content; /* these four: of objects only */
     struct preserved attributes;
     uint64_t metadata; /* metadata_digest() */
+    bool is_private;
     bool is_exempt; /* it is excluded, or the source cannot have such a thing: --delete leaves it */
     bool stays;     /* --delete leaves it, for that or any other reason */
     bool is_gone;   /* it was removed to make way for another type of file */

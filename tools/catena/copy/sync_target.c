@@ -45,6 +45,7 @@ static bool add_object(void *context, const struct catena_list_item *item)
     entry->content = content;
     entry->attributes = preserve_of_item(item);
     entry->metadata = metadata_digest(slice_of(item->meta, item->meta_length), listing->source);
+    entry->is_private = metadata_is_private(slice_of(item->meta, item->meta_length));
     if (!is_exempt && copy->options->deletes)
         copy_check_rules(copy, path);
     return true;
