@@ -2,6 +2,7 @@
 
 #include <openssl/core_names.h>
 #include <openssl/crypto.h>
+#include <openssl/err.h>
 #include <openssl/evp.h>
 #include <pthread.h>
 #include <stdlib.h>
@@ -19,7 +20,6 @@ static const struct {
 /* Fetched once: what EVP_sha256() and the like name is looked up again with every use. */
 static EVP_MD *sha256_method;
 static EVP_MAC *hmac_method;
-static EVP_MAC *siphash_method;
 static pthread_key_t scratch_key;
 static pthread_once_t methods_once = PTHREAD_ONCE_INIT;
 
@@ -49,8 +49,7 @@ static void fetch_methods(void)
 {
     sha256_method = EVP_MD_fetch(NULL, "SHA256", NULL);
     hmac_method = EVP_MAC_fetch(NULL, "HMAC", NULL);
-    siphash_method = EVP_MAC_fetch(NULL, "SIPHASH", NULL);
-    if (sha256_method == NULL || hmac_method == NULL || siphash_method == NULL ||
+    if (sha256_method == NULL || hmac_method == NULL ||
         pthread_key_create(&scratch_key, free_scratch) != 0)
         abort();
 }
@@ -123,8 +122,26 @@ void gw_hmac_sha1(struct slice key, struct slice bytes, uint8_t digest[20])
     mac(hmac_of(scratch(), HMAC_SHA1), key, true, bytes, digest, hmac_kinds[HMAC_SHA1].bytes);
 }
 
+static EVP_MAC *siphash_method; /* NULL: no provider has it */
+static pthread_once_t siphash_once = PTHREAD_ONCE_INIT;
+
+/* The FIPS provider has none, and the order of a table needs no approved algorithm. */
+static void fetch_siphash(void)
+{
+    siphash_method = EVP_MAC_fetch(NULL, "SIPHASH", "-fips");
+    if (siphash_method == NULL)
+        ERR_clear_error();
+}
+
 void gw_siphash(const uint8_t key[16], struct slice bytes, uint8_t digest[16])
 {
+    pthread_once(&siphash_once, fetch_siphash);
+    if (siphash_method == NULL) {
+        uint8_t whole[32];
+        gw_hmac_sha256(slice_of(key, 16), bytes, whole);
+        memcpy(digest, whole, 16);
+        return;
+    }
     struct scratch *own = scratch();
     if (own->siphash == NULL && (own->siphash = EVP_MAC_CTX_new(siphash_method)) == NULL)
         abort();
