@@ -3,17 +3,25 @@
 #include <cbor/callbacks.h>
 #include <cbor/streaming.h>
 
-#include "base/bytes.h"
 #include "base/contract.h"
-#include "wire/codec/head.h"
 #include "wire/schema.h"
 
-/* An item that is skipped, as libcbor's streaming decoder reports it. */
-enum item_kind { ITEM_REFUSED, ITEM_ARRAY, ITEM_MAP, ITEM_TAG, ITEM_OTHER };
+/* One CBOR item as libcbor's streaming decoder reports it. */
+enum item_kind {
+    ITEM_REFUSED,
+    ITEM_NUMBER,
+    ITEM_BYTES,
+    ITEM_ARRAY,
+    ITEM_MAP,
+    ITEM_BOOL,
+    ITEM_TAG,
+    ITEM_OTHER
+};
 
 struct item {
     enum item_kind kind;
-    uint64_t number; /* count of an array or of the pairs of a map */
+    uint64_t number; /* value, count of an array or of the pairs of a map */
+    struct slice bytes;
 };
 
 struct decoder {
@@ -22,6 +30,31 @@ struct decoder {
     bool keeps;                   /* the backing holds a reference already */
     struct wire_backing *backing; /* NULL until something is needed */
 };
+
+static void on_u8(void *context, uint8_t value)
+{
+    *(struct item *)context = (struct item){.kind = ITEM_NUMBER, .number = value};
+}
+
+static void on_u16(void *context, uint16_t value)
+{
+    *(struct item *)context = (struct item){.kind = ITEM_NUMBER, .number = value};
+}
+
+static void on_u32(void *context, uint32_t value)
+{
+    *(struct item *)context = (struct item){.kind = ITEM_NUMBER, .number = value};
+}
+
+static void on_u64(void *context, uint64_t value)
+{
+    *(struct item *)context = (struct item){.kind = ITEM_NUMBER, .number = value};
+}
+
+static void on_bytes(void *context, cbor_data data, size_t length)
+{
+    *(struct item *)context = (struct item){.kind = ITEM_BYTES, .bytes = slice_of(data, length)};
+}
 
 static void on_array(void *context, size_t count)
 {
@@ -35,8 +68,7 @@ static void on_map(void *context, size_t count)
 
 static void on_bool(void *context, bool value)
 {
-    (void)value;
-    ((struct item *)context)->kind = ITEM_OTHER;
+    *(struct item *)context = (struct item){.kind = ITEM_BOOL, .number = value};
 }
 
 static void on_tag(void *context, uint64_t value)
@@ -44,6 +76,7 @@ static void on_tag(void *context, uint64_t value)
     *(struct item *)context = (struct item){.kind = ITEM_TAG, .number = value};
 }
 
+/* Items that no field has, but that a skipped field of a later version may have. */
 static void on_other_u8(void *context, uint8_t value)
 {
     (void)value;
@@ -98,16 +131,16 @@ static void on_refused(void *context)
 }
 
 static const struct cbor_callbacks callbacks = {
-    .uint8 = on_other_u8,
-    .uint16 = on_other_u16,
-    .uint32 = on_other_u32,
-    .uint64 = on_other_u64,
+    .uint8 = on_u8,
+    .uint16 = on_u16,
+    .uint32 = on_u32,
+    .uint64 = on_u64,
     .negint8 = on_other_u8,
     .negint16 = on_other_u16,
     .negint32 = on_other_u32,
     .negint64 = on_other_u64,
     .byte_string_start = on_refused,
-    .byte_string = on_other_text,
+    .byte_string = on_bytes,
     .string = on_other_text,
     .string_start = on_refused,
     .indef_array_start = on_refused,
@@ -140,84 +173,58 @@ static enum err next_item(struct decoder *decoder, struct item *ret_item)
     return ERR_OK;
 }
 
-/* For an item that is not what was expected: libcbor knows whether it is cut off or wrong. */
-static enum err unexpected(struct decoder *decoder)
+/* Most numbers and counts are below 24, and lie in their item's first byte (RFC 8949, 3). */
+static inline bool next_is_small(struct decoder *decoder, enum item_kind kind,
+                                 struct item *ret_item)
 {
-    struct item item;
-    enum err err = next_item(decoder, &item);
-    return err != ERR_OK ? err : ERR_PROTOCOL;
+    if ((kind != ITEM_NUMBER && kind != ITEM_ARRAY) || decoder->left.length == 0)
+        return false;
+    unsigned number = decoder->left.data[0] ^ (kind == ITEM_ARRAY ? 0x80u : 0u);
+    if (number >= 24)
+        return false;
+    ret_item->kind = kind;
+    ret_item->number = number;
+    decoder->left = slice_of(decoder->left.data + 1, decoder->left.length - 1);
+    return true;
 }
 
-static inline const uint8_t *take(struct decoder *decoder, size_t bytes)
+static inline enum err next_of_kind(struct decoder *decoder, enum item_kind kind,
+                                    struct item *ret_item)
 {
-    const uint8_t *at = decoder->left.data;
-    decoder->left = slice_of(at + bytes, decoder->left.length - bytes);
-    return at;
-}
-
-static enum err next_wide_head(struct decoder *decoder, unsigned width, uint64_t *ret_number)
-{
-    if (width > HEAD_U64)
-        return unexpected(decoder);
-    size_t bytes = 1 + ((size_t)1 << (width - HEAD_U8));
-    if (decoder->left.length < bytes)
-        return ERR_TRUNCATED;
-    const uint8_t *at = take(decoder, bytes) + 1;
-    if (width <= HEAD_U16)
-        *ret_number = width == HEAD_U8 ? at[0] : (uint64_t)at[0] << 8 | at[1];
-    else
-        *ret_number = width == HEAD_U32 ? bytes_get_u32(at) : bytes_get_u64(at);
-    return ERR_OK;
-}
-
-static inline enum err next_head(struct decoder *decoder, unsigned major, uint64_t *ret_number)
-{
-    if (decoder->left.length == 0)
-        return ERR_TRUNCATED;
-    unsigned rest = decoder->left.data[0] ^ major;
-    if (rest >= HEAD_U8)
-        return next_wide_head(decoder, rest, ret_number);
-    (void)take(decoder, 1);
-    *ret_number = rest;
-    return ERR_OK;
-}
-
-static enum err next_bool(struct decoder *decoder, bool *ret_value)
-{
-    if (decoder->left.length == 0 || (decoder->left.data[0] ^ HEAD_FALSE) > 1)
-        return unexpected(decoder);
-    *ret_value = *take(decoder, 1) != HEAD_FALSE;
-    return ERR_OK;
-}
-
-static inline enum err next_bytes(struct decoder *decoder, struct slice *ret_bytes)
-{
-    uint64_t length = 0;
-    enum err err = next_head(decoder, HEAD_BYTES, &length);
+    if (next_is_small(decoder, kind, ret_item))
+        return ERR_OK;
+    enum err err = next_item(decoder, ret_item);
     if (err != ERR_OK)
         return err;
-    if (length > decoder->left.length)
-        return ERR_TRUNCATED;
-    *ret_bytes = slice_of(take(decoder, length), length);
-    return ERR_OK;
+    return ret_item->kind == kind ? ERR_OK : ERR_PROTOCOL;
 }
 
-static inline enum err next_number(struct decoder *decoder, uint64_t max, uint64_t *ret_number)
+static enum err next_number(struct decoder *decoder, uint64_t max, uint64_t *ret_number)
 {
-    enum err err = next_head(decoder, HEAD_NUMBER, ret_number);
-    return err == ERR_OK && *ret_number > max ? ERR_TOO_LARGE : err;
+    struct item item;
+    enum err err = next_of_kind(decoder, ITEM_NUMBER, &item);
+    if (err != ERR_OK)
+        return err;
+    if (item.number > max)
+        return ERR_TOO_LARGE;
+    *ret_number = item.number;
+    return ERR_OK;
 }
 
 /* The head of an array. Each element is at least one byte, so a count beyond the bytes that are
  * left is a lie, found before anything is allocated for it. */
-static inline enum err next_count(struct decoder *decoder, uint64_t max, uint64_t *ret_count)
+static enum err next_count(struct decoder *decoder, uint64_t max, uint64_t *ret_count)
 {
-    enum err err = next_head(decoder, HEAD_ARRAY, ret_count);
+    struct item item;
+    enum err err = next_of_kind(decoder, ITEM_ARRAY, &item);
     if (err != ERR_OK)
         return err;
-    if (*ret_count > max)
+    if (item.number > max)
         return ERR_TOO_LARGE;
-    return *ret_count > decoder->left.length ? ERR_TRUNCATED : ERR_OK;
+    if (item.number > decoder->left.length)
+        return ERR_TRUNCATED;
+    *ret_count = item.number;
+    return ERR_OK;
 }
 
 /* Skips whole items with everything inside them. A counter of items still owed replaces a stack,
@@ -277,7 +284,7 @@ static enum err decode_struct(struct decoder *decoder, const struct wire_schema 
 
 static enum err decode_array(struct decoder *decoder, const struct wire_field *field, void *base)
 {
-    uint64_t count = 0;
+    uint64_t count;
     enum err err = next_count(decoder, field->max, &count);
     if (err != ERR_OK || count == 0)
         return err;
@@ -292,7 +299,7 @@ static enum err decode_array(struct decoder *decoder, const struct wire_field *f
 
 static enum err decode_origin(struct decoder *decoder, struct origin *out)
 {
-    uint64_t count = 0;
+    uint64_t count;
     enum err err = next_count(decoder, UINT64_MAX, &count);
     if (err == ERR_OK && count > 0)
         err = next_number(decoder, UINT64_MAX, &out->epoch);
@@ -306,25 +313,25 @@ static enum err decode_origin(struct decoder *decoder, struct origin *out)
 static enum err decode_bytes(struct decoder *decoder, const struct wire_field *field,
                              struct slice *out)
 {
-    struct slice bytes = {0};
-    enum err err = next_bytes(decoder, &bytes);
+    struct item item;
+    enum err err = next_of_kind(decoder, ITEM_BYTES, &item);
     if (err != ERR_OK)
         return err;
-    if (bytes.length > field->max)
+    if (item.bytes.length > field->max)
         return ERR_TOO_LARGE;
-    *out = own_bytes(decoder, bytes);
+    *out = own_bytes(decoder, item.bytes);
     return ERR_OK;
 }
 
 static enum err decode_uuid(struct decoder *decoder, struct uuid *out)
 {
-    struct slice bytes = {0};
-    enum err err = next_bytes(decoder, &bytes);
+    struct item item;
+    enum err err = next_of_kind(decoder, ITEM_BYTES, &item);
     if (err != ERR_OK)
         return err;
-    if (bytes.length != sizeof out->bytes)
+    if (item.bytes.length != sizeof out->bytes)
         return ERR_PROTOCOL;
-    memcpy(out->bytes, bytes.data, sizeof out->bytes);
+    memcpy(out->bytes, item.bytes.data, sizeof out->bytes);
     return ERR_OK;
 }
 
@@ -332,6 +339,7 @@ static enum err decode_field(struct decoder *decoder, const struct wire_field *f
 {
     void *at = wire_field_at(base, field);
     uint64_t number = 0;
+    struct item item;
     enum err err = ERR_OK;
     switch (field->kind) {
     case WIRE_KIND_U8:
@@ -345,7 +353,9 @@ static enum err decode_field(struct decoder *decoder, const struct wire_field *f
     case WIRE_KIND_U64:
         return next_number(decoder, UINT64_MAX, at);
     case WIRE_KIND_BOOL:
-        return next_bool(decoder, at);
+        err = next_of_kind(decoder, ITEM_BOOL, &item);
+        *(bool *)at = err == ERR_OK && item.number != 0;
+        return err;
     case WIRE_KIND_UUID:
         return decode_uuid(decoder, at);
     case WIRE_KIND_ORIGIN:
@@ -378,7 +388,7 @@ static enum err decode_fields(struct decoder *decoder, const struct wire_schema 
 
 static enum err decode_struct(struct decoder *decoder, const struct wire_schema *schema, void *base)
 {
-    uint64_t count = 0;
+    uint64_t count;
     enum err err = next_count(decoder, UINT64_MAX, &count);
     return err == ERR_OK ? decode_fields(decoder, schema, count, base) : err;
 }
@@ -388,8 +398,8 @@ enum err wire_decode(struct slice header, struct buf *keep, struct wire_message 
     if (header.length > BOUND_FRAME_HEADER_BYTES)
         return ERR_TOO_LARGE;
     struct decoder decoder = {.left = header, .keep = keep};
-    uint64_t count = 0;
-    uint64_t type = 0;
+    uint64_t count;
+    uint64_t type;
     enum err err = next_count(&decoder, UINT64_MAX, &count);
     if (err == ERR_OK && count == 0)
         err = ERR_PROTOCOL;

@@ -1,9 +1,11 @@
 #include "wire/codec/codec.h"
 
-#include "base/bytes.h"
+#include <cbor/encoding.h>
+
 #include "base/contract.h"
-#include "wire/codec/head.h"
 #include "wire/schema.h"
+
+enum { HEAD_BYTES_MAX = 9 };
 
 /* When the bytes run out, encoding goes on without writing, to learn the size that is needed. */
 struct encoder {
@@ -13,50 +15,80 @@ struct encoder {
     bool too_large;
 };
 
-/* NULL: they do not fit. */
-static inline uint8_t *take(struct encoder *encoder, size_t bytes)
+static size_t head_bytes(uint64_t value)
 {
+    if (value < 24)
+        return 1;
+    if (value <= UINT8_MAX)
+        return 2;
+    if (value <= UINT16_MAX)
+        return 3;
+    return value <= UINT32_MAX ? 5 : 9;
+}
+
+static bool has_room(const struct encoder *encoder, size_t bytes)
+{
+    return encoder->used <= encoder->size && encoder->size - encoder->used >= bytes;
+}
+
+/* Room for any head: then libcbor alone decides how long it is. */
+static inline bool has_ample_room(const struct encoder *encoder)
+{
+    return encoder->used + HEAD_BYTES_MAX <= encoder->size;
+}
+
+static void put_head_near_end(struct encoder *encoder, uint64_t value, bool is_array)
+{
+    size_t bytes = head_bytes(value);
+    if (has_room(encoder, bytes)) {
+        uint8_t *at = encoder->out + encoder->used;
+        size_t written = is_array ? cbor_encode_array_start(value, at, bytes)
+                                  : cbor_encode_uint(value, at, bytes);
+        POST(written == bytes);
+    }
     encoder->used += bytes;
-    return encoder->used <= encoder->size ? encoder->out + encoder->used - bytes : NULL;
 }
 
-static void put_wide_head(struct encoder *encoder, unsigned major, uint64_t value)
+static inline void put_number(struct encoder *encoder, uint64_t value)
 {
-    unsigned width = value <= UINT16_MAX ? (value <= UINT8_MAX ? HEAD_U8 : HEAD_U16)
-                                         : (value <= UINT32_MAX ? HEAD_U32 : HEAD_U64);
-    uint8_t *at = take(encoder, 1 + ((size_t)1 << (width - HEAD_U8)));
-    if (at == NULL)
-        return;
-    at[0] = (uint8_t)(major | width);
-    if (width == HEAD_U8) {
-        at[1] = (uint8_t)value;
-    } else if (width == HEAD_U16) {
-        at[1] = (uint8_t)(value >> 8);
-        at[2] = (uint8_t)value;
-    } else if (width == HEAD_U32) {
-        bytes_put_u32(at + 1, (uint32_t)value);
-    } else {
-        bytes_put_u64(at + 1, value);
-    }
+    if (!has_ample_room(encoder))
+        put_head_near_end(encoder, value, false);
+    else if (value <= UINT8_MAX) /* most are, and this call is the shorter one */
+        encoder->used +=
+            cbor_encode_uint8((uint8_t)value, encoder->out + encoder->used, HEAD_BYTES_MAX);
+    else
+        encoder->used += cbor_encode_uint(value, encoder->out + encoder->used, HEAD_BYTES_MAX);
 }
 
-static inline void put_head(struct encoder *encoder, unsigned major, uint64_t value)
+static inline void put_array_start(struct encoder *encoder, uint64_t count)
 {
-    if (value >= HEAD_U8) {
-        put_wide_head(encoder, major, value);
-        return;
+    if (!has_ample_room(encoder))
+        put_head_near_end(encoder, count, true);
+    else
+        encoder->used +=
+            cbor_encode_array_start(count, encoder->out + encoder->used, HEAD_BYTES_MAX);
+}
+
+static void put_bool(struct encoder *encoder, bool value)
+{
+    if (has_room(encoder, 1)) {
+        size_t written = cbor_encode_bool(value, encoder->out + encoder->used, 1);
+        POST(written == 1);
     }
-    if (encoder->used < encoder->size)
-        encoder->out[encoder->used] = (uint8_t)(major | value);
-    encoder->used++;
+    encoder->used += 1;
 }
 
 static void put_bytes(struct encoder *encoder, struct slice bytes)
 {
-    put_head(encoder, HEAD_BYTES, bytes.length);
-    uint8_t *at = bytes.length > 0 ? take(encoder, bytes.length) : NULL;
-    if (at != NULL)
-        memcpy(at, bytes.data, bytes.length);
+    size_t head = head_bytes(bytes.length);
+    if (has_room(encoder, head + bytes.length)) {
+        uint8_t *at = encoder->out + encoder->used;
+        size_t written = cbor_encode_bytestring_start(bytes.length, at, head);
+        POST(written == head);
+        if (bytes.length > 0)
+            memcpy(at + head, bytes.data, bytes.length);
+    }
+    encoder->used += head + bytes.length;
 }
 
 static void put_struct(struct encoder *encoder, const struct wire_schema *schema, const void *base);
@@ -70,7 +102,7 @@ static void put_array(struct encoder *encoder, const struct wire_field *field, c
         encoder->too_large = true;
         return;
     }
-    put_head(encoder, HEAD_ARRAY, count);
+    put_array_start(encoder, count);
     for (uint32_t k = 0; k < count; k++)
         put_struct(encoder, element, elements + k * element->size);
 }
@@ -81,24 +113,24 @@ static inline void put_field(struct encoder *encoder, const struct wire_field *f
     const void *at = wire_field_const(base, field);
     switch (field->kind) {
     case WIRE_KIND_U8:
-        put_head(encoder, HEAD_NUMBER, *(const uint8_t *)at);
+        put_number(encoder, *(const uint8_t *)at);
         break;
     case WIRE_KIND_U32:
-        put_head(encoder, HEAD_NUMBER, *(const uint32_t *)at);
+        put_number(encoder, *(const uint32_t *)at);
         break;
     case WIRE_KIND_U64:
-        put_head(encoder, HEAD_NUMBER, *(const uint64_t *)at);
+        put_number(encoder, *(const uint64_t *)at);
         break;
     case WIRE_KIND_BOOL:
-        put_head(encoder, HEAD_FALSE, *(const bool *)at);
+        put_bool(encoder, *(const bool *)at);
         break;
     case WIRE_KIND_UUID:
         put_bytes(encoder, slice_of(((const struct uuid *)at)->bytes, sizeof(struct uuid)));
         break;
     case WIRE_KIND_ORIGIN:
-        put_head(encoder, HEAD_ARRAY, 2);
-        put_head(encoder, HEAD_NUMBER, ((const struct origin *)at)->epoch);
-        put_head(encoder, HEAD_NUMBER, ((const struct origin *)at)->lsn);
+        put_array_start(encoder, 2);
+        put_number(encoder, ((const struct origin *)at)->epoch);
+        put_number(encoder, ((const struct origin *)at)->lsn);
         break;
     case WIRE_KIND_BYTES: {
         const struct slice *bytes = at;
@@ -126,7 +158,7 @@ static void put_fields(struct encoder *encoder, const struct wire_field *fields,
 
 static void put_struct(struct encoder *encoder, const struct wire_schema *schema, const void *base)
 {
-    put_head(encoder, HEAD_ARRAY, schema->field_count);
+    put_array_start(encoder, schema->field_count);
     put_fields(encoder, schema->fields, schema->field_count, base);
 }
 
@@ -172,8 +204,8 @@ enum err wire_encode(const struct wire_message *message, uint8_t *out, size_t si
     PRE(schema != NULL);
     struct encoder encoder = {.out = out, .size = size};
     uint32_t count = count_fields(schema, &message->u);
-    put_head(&encoder, HEAD_ARRAY, (uint64_t)count + 1);
-    put_head(&encoder, HEAD_NUMBER, message->type);
+    put_array_start(&encoder, (uint64_t)count + 1);
+    put_number(&encoder, message->type);
     put_fields(&encoder, schema->fields, count, &message->u);
     if (encoder.too_large || encoder.used > BOUND_FRAME_HEADER_BYTES)
         return ERR_TOO_LARGE;
