@@ -190,7 +190,8 @@ bool cn_gaps_hide_update(const struct cn_gaps *gaps, const struct cn_update *upd
 bool cn_gaps_may_close(const struct cn_gaps *gaps, const struct cn_update *update)
 {
     return concern_update(gaps, false, update) ||
-           (gaps->count > 0 && update->kind == WIRE_ENTRY_DROP_KEPT);
+           (gaps->count > 0 &&
+            (update->kind == WIRE_ENTRY_DROP_KEPT || cn_update_takes_over(update)));
 }
 
 /* ---- the durable record ---- */

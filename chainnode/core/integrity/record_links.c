@@ -109,12 +109,47 @@ static bool is_not_shown(const struct kv *kv, uint32_t chain, const struct cn_ob
     return is_wrong && find_newer(kv, chain, name, version->made) == ERR_NOT_FOUND;
 }
 
+static struct id128 first_upload(const struct cn_object_row *row, struct slice record)
+{
+    struct wire_manifest manifest = wire_manifest_of(
+        slice_of(record.data + row->value_offset, record.length - row->value_offset));
+    struct wire_part part;
+    while (row->part_count != 0 && wire_manifest_next(&manifest, &part) == ERR_OK)
+        if (!id128_is_none(part.upload))
+            return part.upload;
+    return row->upload;
+}
+
+/* The key shows a later version with the same chunks. So this one was removed and then restored
+ * (R177), and would release those chunks as their second owner. */
+static bool was_taken_over(const struct kv *kv, uint32_t chain, const struct cn_object_key *name,
+                           const struct cn_object_row *version, struct slice record)
+{
+    struct id128 upload = first_upload(version, record);
+    if (id128_is_none(upload))
+        return false;
+    struct cn_key key = cn_key_object(chain, name->bucket, name->name);
+    struct stored object = read_stored(kv, &key);
+    bool is_taken = object.err == ERR_OK &&
+                    origin_compare(made_of(&object.row), version->made) > 0 &&
+                    id128_equal(first_upload(&object.row, buf_slice(object.head)), upload);
+    buf_unref(object.head);
+    return is_taken;
+}
+
 static bool mend_version(const struct kv *kv, uint32_t chain, const struct cn_object_key *name,
                          struct slice value, struct kv_batch *batch)
 {
     struct cn_object_row row;
-    if (!cn_object_row_decode(value, &row) ||
-        !(name->is_version ? is_not_shown : lacks_version)(kv, chain, name, &row))
+    if (!cn_object_row_decode(value, &row))
+        return false;
+    if (name->is_version && was_taken_over(kv, chain, name, &row, value)) {
+        struct cn_key own = version_key(chain, name, &row);
+        if (batch != NULL)
+            kv_batch_delete(batch, CN_FAMILY_OBJECTS, cn_key_slice(&own));
+        return true;
+    }
+    if (!(name->is_version ? is_not_shown : lacks_version)(kv, chain, name, &row))
         return false;
     if (batch == NULL)
         return true;

@@ -168,6 +168,10 @@ static void give_away(struct cn_core *core, struct cn_chain *chain, const struct
 {
     struct cn_row_facts facts = cn_facts_of(kept);
     cn_content_row(core, chain, CN_FAMILY_OBJECTS, key, &facts, false);
+    if (origin_compare(kept->version, entry->update.cut) > 0) { /* no snapshot shows it */
+        kv_batch_delete(batch, CN_FAMILY_OBJECTS, cn_key_slice(key));
+        return;
+    }
     struct cn_object_state given = *kept;
     struct buf *whole = NULL;
     if (cn_object_state_lacks_value(kept) && entry->refs.value->size == kept->size)
@@ -193,7 +197,9 @@ void cn_apply_takeover(struct cn_core *core, struct cn_chain *chain, const struc
     /* R178: a joiner's current records may be from before this entry, and its kept ones from after
      * it. It has then found no owner for the chunks of an earlier entry, and released them. If they
      * are really to go, this entry or a later one releases them again. */
-    if (chain->role == CN_ROLE_JOINER && !PLANTED(R178_RELEASE_STAYS)) {
+    bool may_be_copied = /* also if its chain was restarted from it */
+        chain->role == CN_ROLE_JOINER || entry->update.origin.lsn <= chain->content.copied_lsn;
+    if (may_be_copied && !PLANTED(R178_RELEASE_STAYS)) {
         struct cn_object_state value;
         cn_object_state_of(entry, &value);
         cn_purges_revoke(core, chain->id, &value, batch);

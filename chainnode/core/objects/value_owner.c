@@ -13,7 +13,6 @@ struct search {
     const struct cn_object_state *value;
     struct origin cut;
     struct cn_value_owner *owner;
-    unsigned records; /* read so far */
 };
 
 static bool owns(const struct search *search, const struct cn_object_state *record,
@@ -34,7 +33,7 @@ static enum err visit(struct search *search, const struct kv_scan *records)
     struct cn_value_owner *owner = search->owner;
     struct cn_object_key key;
     struct cn_object_state record;
-    if (++search->records > OWNER_RECORDS_MAX)
+    if (++owner->records > OWNER_RECORDS_MAX)
         return ERR_TOO_LARGE;
     if (!cn_object_key_decode(records->key, &key) ||
         !cn_object_state_of_row(buf_copy(records->value), &record))
@@ -42,7 +41,8 @@ static enum err visit(struct search *search, const struct kv_scan *records)
     if (origin_compare(record.version, owner->state.version) > 0 &&
         owns(search, &record, key.ended)) {
         cn_object_state_release(&owner->state);
-        *owner = (struct cn_value_owner){record, {.ended = key.ended}};
+        owner->state = record;
+        owner->name = (struct cn_kept_name){.ended = key.ended};
         if (key.is_version)
             owner->name.id = key.id;
     } else {

@@ -7,6 +7,7 @@
 struct cn_value_owner {
     struct cn_object_state state; /* it does not exist if no record was found */
     struct cn_kept_name name;     /* `ended` is none unless it is a kept record */
+    unsigned records;             /* that the search has read */
 };
 
 /* The newest stored record that owns the chunks of `value`. For a value without chunks it is a kept

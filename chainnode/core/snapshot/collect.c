@@ -68,6 +68,7 @@ static enum err find_later_owner(struct round *round, const struct cn_object_key
     struct cn_value_owner owner;
     enum err err =
         cn_value_owner_find(core, chain, key->bucket, key->name, kept, key->ended, &owner);
+    round->work += owner.records;
     *ret_is_found = origin_compare(owner.state.version, kept->version) > 0;
     cn_object_state_release(&owner.state);
     return err == ERR_TOO_LARGE ? ERR_OK : err;

@@ -51,7 +51,7 @@ static enum err read_shown(struct cn_core *core, const struct cn_chain *chain,
                              !cn_is_ephemeral_since(core, chain, update->bucket, update->key, cut);
     if (!ret_shown->exists || (has_outlived_lock && !PLANTED(R179_EPHEMERAL_RESTORED)))
         return ERR_NO_KEY;
-    return is_damaged(chain, ret_shown) ? ERR_UNSUPPORTED : ERR_OK;
+    return ERR_OK;
 }
 
 static void take(const struct cn_chain *chain, struct cn_admission *admission,
@@ -91,11 +91,15 @@ enum err cn_decide_restore(struct cn_core *core, struct cn_chain *chain,
     struct cn_value_owner owner;
     err = cn_value_owner_find(core, chain, update->bucket, update->key, ret_shown, cut, &owner);
     bool may_take = err == ERR_OK && !origin_is_none(owner.name.ended) &&
+                    !is_damaged(chain, ret_shown) &&
                     (have_same_chunks(ret_shown, &owner.state) || PLANTED(R177_GROWN_TAKEN));
     if (may_take)
         take(chain, admission, ret_shown, &owner);
     cn_object_state_release(&owner.state);
-    return may_take ? ERR_OK : ERR_UNSUPPORTED;
+    if (may_take)
+        return ERR_OK;
+    /* The lock could end while a copy is under way. */
+    return (ret_shown->marks & CN_KEPT_EPHEMERAL) != 0 ? ERR_NO_KEY : ERR_UNSUPPORTED;
 }
 
 /* The entry writes the new record, and the kept one again. */

@@ -89,6 +89,7 @@ inline find_owned(r) {
 
 inline take_over(r, at) {
   released[r] = released[r] & ~(r == JOINER && BREAK != RELEASE_STAYS -> BIT(at) : 0);
+  KEPT(r, named[at]) = (KEPT(r, named[at]) > stamp[at] && BREAK != OWNER_STAYS -> 0 : KEPT(r, named[at]));
   given[r] = given[r] | (HAS_KEPT(r) && KEPT(r, named[at]) != 0 && BREAK != OWNER_STAYS -> 1 << named[at] : 0);
   visited = visited | (WALK == ONE_PASS && step > 0 && BREAK != NOT_QUEUED -> BIT(at) : 0)
 }

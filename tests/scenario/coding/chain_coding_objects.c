@@ -1,5 +1,4 @@
 /* What is coded and when, what clients see of it, and the way back (R97, R102, R103). */
-#include "chainnode/core/coding/coder.h"
 #include "tests/scenario/coding/coded.h"
 
 static struct wire_object get_object(const char *key)
@@ -144,22 +143,25 @@ END_TEST
 /* The other objects make the pass pause between the key's record and its kept one. */
 START_TEST(a_pass_does_not_miss_an_object_that_is_restored_behind_it)
 {
-    char key[8];
+    enum { OTHERS = 80 };
+    char key[16];
+    set_shape(0, 0);
+    world->are_disks_broken = true; /* only to save the time of checking each step */
     put_object("a", 1, 2);
-    come_to_rest();
-    world->judged_every = 64;
-    for (unsigned i = 0; i < 3 * CN_CODING_ROUND_WORK / 2; i++)
-        world_put(world, 0, text_format(key, sizeof key, "z%u", i), "");
-    world_run(world);
     uint64_t snapshot = take_snapshot();
     expect(world_delete(world, 0, "a"), ERR_OK);
-    uint64_t before = world_view(world, 1, 0).applied.lsn;
-    set_shape(REPLICATED, 0);
-    for (unsigned i = 0; i < 1000 && world_view(world, 1, 0).applied.lsn == before; i++)
-        world_advance(world, 1000); /* until it has stored its position */
+    for (unsigned i = 0; i < OTHERS; i++) {
+        put_object(text_format(key, sizeof key, "z%u", i), 2 + i, 1);
+        world->session++;
+        world->seq[0] = 0;
+    }
+    set_shape(2, 1);
+    world_run(world);
+    size_t queued = count_records(1, 0, CN_CODING_QUEUED);
+    ck_assert(queued > 0 && queued < OTHERS);
     expect(send_restore("a", snapshot), ERR_OK);
     come_to_rest();
-    assert_object("a", 1, 2, REPLICATED);
+    assert_object("a", 1, 2, 2);
 }
 END_TEST
 

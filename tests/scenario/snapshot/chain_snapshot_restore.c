@@ -2,6 +2,8 @@
 #include "base/features.h"
 #include "base/object_meta.h"
 #include "base/sealed_wraps.h"
+#include "chainnode/core/format/rows_version.h"
+#include "chainnode/core/integrity/record_links.h"
 #include "tests/scenario/snapshot/snapshots.h"
 #include "wire/version_id.h"
 
@@ -71,7 +73,7 @@ START_TEST(every_kind_of_object_returns_and_is_counted_once)
         for (size_t i = 0; i < ARRAY_COUNT(keys); i++)
             expect(send_restore(keys[i], id), ERR_OK);
         ck_assert_str_eq(show(CURRENT), shown);
-        ck_assert(kept_bytes() == 0 && chunks() == 5);
+        ck_assert(kept_bytes() == 0 && chunks() == 5 && count_kept(2) == ARRAY_COUNT(keys));
     }
     assert_outlives(id, shown);
 }
@@ -254,6 +256,7 @@ START_TEST(an_ephemeral_object_returns_only_while_its_lock_lasts)
     uint64_t id = take_snapshot();
     put("a", "3");
     expect(send_restore("a", id), ERR_OK);
+    expect(send_restore("a", id), ERR_NO_KEY); /* and is never copied */
     ephemeral_lock("a", WIRE_LOCK_RELEASE);
     expect(send_restore("a", id), ERR_NO_KEY);
     ephemeral_lock("a", WIRE_LOCK_CLAIM);
@@ -388,12 +391,50 @@ static uint64_t restore_and_roll_back(void)
     return id;
 }
 
-START_TEST(a_kept_record_from_before_the_restore_fails_the_replica_checksum)
+/* A full disk keeps no key log, so only the replica checksum tells which record is current. */
+START_TEST(a_repair_does_not_take_the_kept_record_from_before_the_restore)
 {
-    restore_and_roll_back();
-    world_scrub(world, 2, 0);
-    world_advance(world, 1000000);
-    ck_assert((world->nodes[2].flags[0] & WIRE_REPORT_ROTTEN) != 0);
+    uint64_t id = take_and_delete();
+    world_crash(world, 2, SIZE_MAX);
+    world_event(
+        world, 1,
+        &(struct cn_event){.kind = CN_EVENT_SPACE, .is_full = true, .spare = WIRE_SPARE_SOME});
+    reconfigure("1");
+    expect(send_restore("a", id), ERR_OK);
+    struct cn_key key = first_kept(1);
+    world->are_disks_broken = true;
+    ck_assert(kv_memory_damage(world->nodes[1].store, CN_FAMILY_OBJECTS, cn_key_slice(&key)));
+    world_restart(world, 2);
+    world_scrub(world, 1, 0);
+    world_advance(world, 4000000);
+    struct buf *record = NULL;
+    (void)kv_get(&world->nodes[1].kv, CN_FAMILY_OBJECTS, cn_key_slice(&key), &record);
+    ck_assert_ptr_null(record);
+}
+END_TEST
+
+/* As on the disk of a joiner whose copy has reached the key's record, and not its versions. */
+START_TEST(a_version_from_before_the_restore_is_given_up_with_an_incomplete_replica)
+{
+    world->versioning = WIRE_VERSIONING_ON;
+    push_map();
+    struct wire_delete removal = {.condition = WIRE_CONDITION_THAT};
+    removal.match = expect(send_chunked("a", "1", (struct wire_put){0}), ERR_OK);
+    const struct kv *kv = &world->nodes[2].kv;
+    struct cn_key key = cn_key_version(0, WORLD_BUCKET, slice_of_text("a"), removal.match);
+    struct slice name = cn_key_slice(&key);
+    struct buf *record;
+    ck_assert_int_eq(kv_get(kv, CN_FAMILY_OBJECTS, name, &record), ERR_OK);
+    ck_assert(!cn_record_link_mend(kv, CN_FAMILY_OBJECTS, name, buf_slice(record), NULL));
+    uint64_t id = take_snapshot();
+    expect(send_delete("a", removal), ERR_OK);
+    expect(send_restore("a", id), ERR_OK);
+    struct kv_batch *batch = kv_batch_new();
+    ck_assert(cn_record_link_mend(kv, CN_FAMILY_OBJECTS, name, buf_slice(record), batch));
+    ck_assert(batch->count == 1 && batch->ops[0].kind != KV_OP_PUT);
+    ck_assert(slice_equal(batch->ops[0].key, name));
+    kv_batch_free(batch);
+    buf_unref(record);
 }
 END_TEST
 
@@ -429,7 +470,8 @@ int main(void)
         a_joiner_stores_a_restore_before_it_drops_the_kept_record,
         a_joiner_keeps_the_chunks_that_a_later_restore_takes_over,
         a_split_copies_the_chunks_that_are_restored_behind_it,
-        a_kept_record_from_before_the_restore_fails_the_replica_checksum,
+        a_repair_does_not_take_the_kept_record_from_before_the_restore,
+        a_version_from_before_the_restore_is_given_up_with_an_incomplete_replica,
         after_a_restart_such_a_record_leaves_the_chunks_to_the_object,
     };
     return fixture_run("chain_snapshot_restore", tests, ARRAY_COUNT(tests), snapshots_set_up);

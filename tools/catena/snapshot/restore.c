@@ -157,8 +157,9 @@ static void put_back(const struct job *job)
                                 job->key_length, snapshot->id, &op, NULL);
     if (status == CATENA_NO_KEY) {
         restore->ephemeral++;
-        pool_say(&restore->copy.pool, CLI_OK,
-                 cli_format("left out %s: it was ephemeral, and its lock has ended", job->shown));
+        pool_say(
+            &restore->copy.pool, CLI_OK,
+            cli_format("left out %s: it is ephemeral, and would outlive its lock", job->shown));
         return;
     }
     restore->has_tried_writes = true;

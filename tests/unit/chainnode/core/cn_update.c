@@ -313,6 +313,27 @@ START_TEST(an_append_round_trips_and_names_its_chunks)
 }
 END_TEST
 
+START_TEST(what_restores_need_round_trips)
+{
+    struct sample put = sample_of(WIRE_ENTRY_PUT);
+    put.update.put.taken = (struct cn_kept_name){.id = {2, 25}, .ended = {3, 29}};
+    put.update.ends_ephemeral = true;
+    put.flat.shown = 0xa0;
+    put.flat.spill_upload = (struct id128){2, 25};
+    put.flat.map_version = 3;
+    put.flat.spill_checksum = 29;
+    assert_round_trip(&put);
+    struct sample uncover = sample_of(WIRE_ENTRY_UNCOVER);
+    uncover.update.ends_ephemeral = true;
+    uncover.flat.shown |= 0x80;
+    assert_round_trip(&uncover);
+    struct sample drop = sample_of(WIRE_ENTRY_DROP_KEPT);
+    drop.update.drop_kept.spares_chunks = true;
+    drop.flat.shown = 0x40;
+    assert_round_trip(&drop);
+}
+END_TEST
+
 START_TEST(every_answer_round_trips)
 {
     static const struct {
@@ -454,6 +475,7 @@ int main(void)
     TCase *tests = tcase_create("cn_update");
     tcase_add_loop_test(tests, every_kind_round_trips, 0, kind_count);
     tcase_add_test(tests, an_append_round_trips_and_names_its_chunks);
+    tcase_add_test(tests, what_restores_need_round_trips);
     tcase_add_test(tests, every_answer_round_trips);
     tcase_add_test(tests, every_field_of_the_flat_form_is_in_some_sample);
     tcase_add_loop_test(tests, no_field_is_lost_whether_its_kind_uses_it_or_not, 0, kind_count);
