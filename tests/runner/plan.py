@@ -110,7 +110,7 @@ def planted(number, *others):
 
 
 PARTS = {
-    "cluster": integration(25, "failover, commands, copies, the library, TLS", ["cli", "cluster", "copies", "library", "tls"], half_wait),
+    "cluster": integration(35, "failover, commands, copies, the library, TLS", ["cli", "cluster", "copies", "library", "tls"], half_wait),
     "peers": integration(10, "hosts that form, join and grow a cluster, in network namespaces", ["peers"], half_wait),
     "hosts-1": stop_sweep("the first host is shut down", "clean"),
     "hosts-2": stop_sweep("the first host is killed; hosts that stop together; five hosts", "other"),

@@ -1,4 +1,4 @@
 # Every kind of object, copied in every way (README.md).
 integration_program(copy_object copy_object.c LIBS catena_static)
 integration_script(copy_sweep sweep.sh 300 ${bin} ${helpers}/copy_object --sample 1)
-integration_script(copy_sweep_all sweep.sh 1800 long ${bin} ${helpers}/copy_object)
+integration_script(copy_sweep_all sweep.sh 2700 long ${bin} ${helpers}/copy_object)

@@ -12,7 +12,7 @@ from sites import customer_headers
 CONTENT_HEADERS = ("content-type", "cache-control", "content-disposition", "content-encoding", "content-language", "expires")
 ABSENT = {"class": "STANDARD", "redirect": None, "ACL": "private", "lock": {}}
 DERIVED_ETAG = r"[0-9a-f]{16}-\d+-\d+"
-VALUES = {"time": {"unversioned"}, "encryption": {"as SSE-S3", "only SSE-S3", "refused"}}  # besides yes and no
+VALUES = {"ACL": {"reported"}, "time": {"unversioned"}, "encryption": {"as SSE-S3", "only SSE-S3", "refused"}}  # besides yes and no
 judged_checksums = {}
 
 
@@ -134,6 +134,10 @@ def is_refused(row, source):
     return (row["encryption"] == "refused" and source.encryption) or (row["encryption"] == "only SSE-S3" and source.encryption == "SSE-C")
 
 
+def is_reported(row, source):
+    return not source.is_marker and bool(is_refused(row, source) or (row["ACL"] == "reported" and source.facts["ACL"] != ABSENT["ACL"]))
+
+
 def unsoundness(source, copy):
     """An ETag may be something else than the digest if it cannot be taken for one, or if the source's is like that."""
     is_opaque = re.fullmatch(DERIVED_ETAG, copy.etag) or (not source.has_digest and not source.parts) or (
@@ -150,7 +154,7 @@ def differences(row, source, copy, is_versioned, added_metadata):
     faults = []
     if not source.is_marker:
         faults = unsoundness(source, copy)
-        pairs |= {name: (copy.facts[name], ABSENT[name] if row.get(name) == "no" else value) for name, value in source.facts.items()}
+        pairs |= {name: (copy.facts[name], ABSENT[name] if row.get(name) in ("no", "reported") else value) for name, value in source.facts.items()}
         pairs["metadata"] = {name: value for name, value in copy.metadata.items() if name not in added_metadata}, source.metadata
         pairs["encryption"] = copy.encryption, source.encryption and {"no": None, "as SSE-S3": "SSE-S3"}.get(row["encryption"], source.encryption)
         if row["parts"] == "yes":

@@ -146,8 +146,8 @@ class Run:
         targets, sources = self.listings()
         for kind in source.keys:
             self.faults[kind] += self.check_kind(kind, targets, sources, was_killed)
-        if is_good == any(map(self.is_refused, source.keys)):
-            self.faults["run"].append("it does not report what it refused" if is_good else f"it failed: {way.errors[-600:]}")
+        if is_good == any(oracle.is_reported(self.row, history[0]) for history in source.seen.values()):
+            self.faults["run"].append("it does not report what it left out" if is_good else f"it failed: {way.errors[-600:]}")
         kind_of = {way.target(key).name: kind for kind, key in source.keys.items()}
         for name in oracle.open_uploads(way.target_site.s3, way.bucket):
             self.faults[kind_of.get(name, "run")].append(f"an upload of {name} is open")
