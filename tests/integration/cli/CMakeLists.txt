@@ -61,6 +61,7 @@ integration_script(cli_mirror_outages cli_mirror.sh 900 long ${bin} outages)
 integration_program(sealed_parts sealed_parts.c LIBS catena_tools_shared catena_static)
 integration_script(cli_mirror_sites second_site.sh 300 ${bin} ${helpers} unversioned mass_deletion split_transaction adopted_second)
 integration_script(cli_mirror_sites_features second_site.sh 900 long ${bin} ${helpers} locks sealed_parts rekey long_history s3_troubles
-                   recreated removed_during_failback failback_lifecycle)
-integration_script(cli_mirror_sites_deletions second_site.sh 900 long ${bin} ${helpers} renames held_deletions busy_source recreated_target)
+                   recreated removed_during_failback failback_lifecycle upload_of_a_killed_mirror appended_parts)
+integration_script(cli_mirror_sites_deletions second_site.sh 900 long ${bin} ${helpers} renames held_deletions
+                   busy_source recreated_target rename_behind_the_listing)
 integration_script(cli_mirror_sites_events second_site.sh 900 long ${bin} ${helpers} kills failover failover_again)

@@ -438,8 +438,9 @@ def case_mass_deletion():
         b.put(f"wrong/{key}", b"")
     assert "--max-delete is 2" in run(f"{mirror} --max-delete 2", 1)
     equal(keys(b, "wrong"), list("axyz"))
+    b.catena("rm wrong/a")
     for options in "--dry-run", "":
-        assert "3 of 4" in run(f"{mirror} {options} 2>&1")
+        assert "3 of 3" in run(f"{mirror} {options} 2>&1")
     equal(keys(b, "wrong"), ["a"])
 
 
@@ -597,6 +598,7 @@ class TroubledServer(BaseHTTPRequestHandler):
 
     def answer(self):
         body = self.rfile.read(int(self.headers.get("content-length", 0)))
+        self.server.hooks.pop(f"{self.command} {self.path}", lambda: None)()
         troubles = self.server.troubles.get(self.command)
         if self.headers["x-amz-security-token"] != self.server.token:
             troubles = [(400, "ExpiredToken")]
@@ -620,6 +622,41 @@ class TroubledServer(BaseHTTPRequestHandler):
     do_GET = do_HEAD = do_PUT = do_POST = do_DELETE = answer
 
 
+def case_rename_behind_the_listing():
+    """A single run has no feed. The new name is one that its listing has passed."""
+    run("catena $A mb behind; catena $B mb behind")
+    for site in a, b:
+        site.put("behind/m", b"m")
+        site.put("behind/z", b"z")
+    with ThreadingHTTPServer(("127.0.0.1", 9001), TroubledServer) as server:
+        server.token, server.troubles = None, {}
+        server.hooks = {"HEAD /behind/m": lambda: a.catena("mv s3://behind/z s3://behind/a")}
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        run(f"AWS_ACCESS_KEY_ID=admin AWS_SECRET_ACCESS_KEY={SECRET} catena $A mirror --once --delete --jobs 1 "
+            "--endpoint http://127.0.0.1:9001 behind behind")
+        server.shutdown()
+    equal(keys(b, "behind"), ["a", "m"])
+
+
+def case_upload_of_a_killed_mirror():
+    run("catena $A mb left; catena $B mb left")
+    a.put("left/large", bytes(9 << 20))
+    for key in "large", "larger":
+        b.s3("POST", f"left/{key}", {"uploads": ""})
+    run(f"AWS_ACCESS_KEY_ID=admin AWS_SECRET_ACCESS_KEY={SECRET} catena $A mirror --once --endpoint {b.client.url.geturl()} left left")
+    equal(re.findall("<Key>(.*?)<", b.s3("GET", "left", {"uploads": ""}).body.decode()), ["larger"])
+
+
+def case_appended_parts():
+    """The copy keeps its parts, and still gets only what is appended."""
+    run("catena $A mb grows; catena $B mb grows")
+    a.upload("grows/log", [bytes(5 << 20), b"end"])
+    once("grows")
+    equal(b.s3("GET", "grows/log", {"partNumber": "2"}).body, b"end")
+    append(a, "grows/log", b"more")
+    equal(([once("grows")["bytes"] for _ in range(2)], b.bodies("grows/log")), ([4, 0], a.bodies("grows/log")))
+
+
 def case_s3_troubles():
     def log_in(token):
         profile = f"[far]\naws_access_key_id=temporary\naws_secret_access_key={SECRET}\naws_session_token={token}\n"
@@ -630,7 +667,7 @@ def case_s3_troubles():
     a.put("cloud/a/small", b"1")
     a.put("cloud/a/large", bytes(9 << 20))
     server = ThreadingHTTPServer(("127.0.0.1", 9000), TroubledServer)
-    server.token = "first"
+    server.token, server.hooks = "first", {}
     server.troubles = {"GET": [(503, "SlowDown")] * 2, "PUT": [(429, "SlowDown")], "POST": [(200, "InternalError")]}
     threading.Thread(target=server.serve_forever, daemon=True).start()
     log_in("first")

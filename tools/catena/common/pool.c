@@ -1,5 +1,6 @@
 #include "tools/catena/common/pool.h"
 
+#include <limits.h>
 #include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -125,9 +126,10 @@ static bool has_room(const struct pool *pool, uint64_t weight)
             (setup->weight_max == 0 || pool->weight + weight <= setup->weight_max));
 }
 
-/* With the mutex. */
-static void wait_for_leave(struct pool *pool)
+/* With the mutex. Until only `count` slots are taken, or for a moment. */
+static void wait_for_leave(struct pool *pool, unsigned count)
 {
+    pool->awaited_count = count;
     (void)condition_wait_until(&pool->has_left, &pool->mutex,
                                clock_deadline_us((uint64_t)WAIT_MS * 1000));
 }
@@ -142,7 +144,9 @@ bool pool_enter(struct pool *pool, uint64_t weight)
             pool->count++;
             pool->weight += weight;
         } else {
-            wait_for_leave(pool);
+            /* A long queue keeps the threads busy, so it is refilled in batches. */
+            bool is_long = pool->thread_count > 0 && pool->count > 16 * pool->thread_count;
+            wait_for_leave(pool, is_long ? pool->count / 2 : UINT_MAX);
         }
         (void)pthread_mutex_unlock(&pool->mutex);
         pool_pump(pool);
@@ -155,24 +159,30 @@ void pool_leave(struct pool *pool, uint64_t weight)
     (void)pthread_mutex_lock(&pool->mutex);
     pool->count--;
     pool->weight -= weight;
-    (void)pthread_cond_signal(&pool->has_left);
+    if (pool->count <= pool->awaited_count)
+        (void)pthread_cond_signal(&pool->has_left);
     (void)pthread_mutex_unlock(&pool->mutex);
 }
 
-bool pool_wait(struct pool *pool)
+static bool wait_and_print(struct pool *pool, unsigned count)
 {
     (void)pthread_mutex_lock(&pool->mutex);
     if (pool->count > 0)
-        wait_for_leave(pool);
+        wait_for_leave(pool, count);
     bool is_busy = pool->count > 0;
     (void)pthread_mutex_unlock(&pool->mutex);
     pool_pump(pool);
     return is_busy;
 }
 
+bool pool_wait(struct pool *pool)
+{
+    return wait_and_print(pool, UINT_MAX);
+}
+
 void pool_drain(struct pool *pool)
 {
-    while (pool_wait(pool))
+    while (wait_and_print(pool, 0))
         continue;
 }
 

@@ -52,6 +52,7 @@ struct pool {
     pthread_cond_t has_left;
     pthread_cond_t has_task;
     unsigned count;
+    unsigned awaited_count; /* the main thread is woken once no more slots than this are taken */
     uint64_t weight;
     struct pool_queue tasks;
     struct pool_queue reports;

@@ -37,8 +37,11 @@ struct mirror {
     uint64_t *sums;       /* without a watch: of the source's last listing (mirror_target.h) */
     struct text compared; /* the last checkpoint of an unfinished comparison; empty: none */
     char *checkpoint;     /* the line to save when the workers reach their mark */
+    uint64_t listed;      /* entries that the target had before a comparison, until it is settled */
     uint64_t settled_us;
     bool has_settled;
+    bool has_read_changes;
+    bool has_limit;          /* --max-delete */
     bool is_removal_refused; /* by the guard: for the rest of the run */
     uint64_t target_id;      /* of its bucket; 0: unknown */
     uint64_t identified_us;
@@ -161,8 +164,11 @@ static bool add_changes(struct mirror *mirror, uint32_t wait_ms, size_t *ret_cou
     for (size_t i = 0; i < *ret_count; i++) {
         struct slice key =
             slice_of(changes[i].key + prefix_length, changes[i].key_length - prefix_length);
+        /* The target may never have had the key, and a limit needs an exact count. */
+        bool is_deleted = changes[i].kind == CATENA_CHANGE_DELETED && !mirror->has_limit;
+        mirror->has_read_changes = true;
         if (!is_journal(mirror->plan, key))
-            mirror_workers_add(&mirror->workers, key, changes[i].id);
+            mirror_workers_add(&mirror->workers, key, changes[i].id, is_deleted);
         mirror_metrics_change_read(mirror->metrics, changes[i].time_ms);
     }
     return true;
@@ -290,7 +296,8 @@ static void note_empty_source(struct mirror *mirror)
 
 /* Each key of either side goes to the workers. Nothing is removed on the word of a listing: they
  * ask the source first. */
-static void add_all(struct mirror *mirror, struct cursor *source, struct cursor *target)
+static void add_all(struct mirror *mirror, struct cursor *source, struct cursor *target,
+                    struct text *passed)
 {
     for (uint64_t added = 0;;) {
         bool is_first = added == 0 && source->page.after.length == 0;
@@ -315,7 +322,16 @@ static void add_all(struct mirror *mirror, struct cursor *source, struct cursor 
             return;
         }
         int order = !has_there ? -1 : !has_here ? 1 : slice_compare(here, there);
-        mirror_workers_add(&mirror->workers, order <= 0 ? here : there, (struct catena_version){0});
+        /* A key may have been copied since the source listed its place, and a server that lists in
+         * another order has keys that the source's listing has passed. */
+        bool is_deleted = order > 0 && !mirror->has_read_changes &&
+                          slice_compare(there, slice_of(passed->data, passed->length)) > 0;
+        if (order <= 0) {
+            text_clear(passed);
+            text_append_bytes(passed, here);
+        }
+        mirror_workers_add(&mirror->workers, order <= 0 ? here : there, (struct catena_version){0},
+                           is_deleted);
         if (++added % CHECKPOINT_KEYS == 0 && mirror->watch != NULL)
             checkpoint(mirror, order <= 0 ? here : there);
         source->at += order <= 0;
@@ -358,7 +374,11 @@ static bool compare(struct mirror *mirror)
     if (can_delete && !mirror->watches && name_snapshot(plan->from) == NULL)
         source.page.sums = mirror->sums = mem_calloc(MIRROR_SLOTS, sizeof *mirror->sums);
     text_init(&mirror->compared);
-    add_all(mirror, &source, &target);
+    struct text passed = {0}; /* the last key of the source */
+    text_append_bytes(&passed, source.page.after);
+    add_all(mirror, &source, &target, &passed);
+    text_release(&passed);
+    mirror->listed = is_resumed ? 0 : target.page.entries;
     mirror_page_release(&source.page);
     mirror_page_release(&target.page);
     text_release(&start);
@@ -386,7 +406,7 @@ static bool relist(struct mirror *mirror)
     for (; peek(mirror, &keys, &key); keys.at++) {
         size_t slot = mirror_slot_of(key);
         if (before[slot] != mirror->sums[slot] && wait_for_workers(mirror, PENDING_MAX))
-            mirror_workers_add(&mirror->workers, key, (struct catena_version){0});
+            mirror_workers_add(&mirror->workers, key, (struct catena_version){0}, false);
     }
     mirror_page_release(&sums.page);
     mirror_page_release(&keys.page);
@@ -416,10 +436,13 @@ static bool may_remove(struct mirror *mirror, uint64_t count)
     struct slice key;
     if (count == 0)
         return true;
-    bool has_limit = cli_value(mirror->cli, "max-delete") != NULL;
+    bool has_limit = mirror->has_limit;
     if (has_limit && !mirror->plan->target->is_dry_run)
         count += mirror->tally.events[MIRROR_EVENT_REMOVED];
-    /* Only as far as it takes to know that most of the target stays. */
+    /* A comparison's own copies must not dilute the share. Otherwise it counts only as far as it
+     * takes to know that most of the target stays. */
+    target.page.entries = mirror->listed;
+    target.page.is_last = mirror->listed > 0;
     while (!has_limit && target.page.entries / 2 < count && peek_any(mirror, &target, &key))
         target.at = target.page.count;
     mirror_page_release(&target.page);
@@ -498,6 +521,7 @@ static bool settle(struct mirror *mirror)
     if (mirror->plan->target->is_dry_run)
         (void)may_remove(mirror, mirror->tally.events[MIRROR_EVENT_REMOVED]);
     mirror_report_review(mirror->cli, &mirror->workers.review);
+    mirror->listed = 0;
     mirror->has_settled = true;
     return true;
 }
@@ -611,6 +635,7 @@ enum cli_exit mirror_run(const struct mirror_plan *plan, struct position_file *f
                             .cli = plan->cli,
                             .file = file,
                             .metrics = metrics,
+                            .has_limit = cli_value(plan->cli, "max-delete") != NULL,
                             .link = plan->target->link_open(plan->target),
                             .watches = !plan->is_once || file->path != NULL};
     mirror_workers_start(&mirror.workers, plan);

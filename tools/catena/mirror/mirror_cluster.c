@@ -145,7 +145,7 @@ static struct mirror_result is_source(void *link, bool *ret_is)
 }
 
 /* All threads share the client. */
-static void *link_open(struct mirror_target *target)
+static void *link_open(void *target)
 {
     return CONTAINER_OF(target, struct cluster, target);
 }

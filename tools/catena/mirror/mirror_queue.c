@@ -55,6 +55,11 @@ void mirror_queue_add(struct mirror_queue *queue, struct slice key, struct caten
     queue->count++;
 }
 
+bool mirror_queue_has(const struct mirror_queue *queue, struct slice key)
+{
+    return tfind(&(struct mirror_job){.key = key}, &queue->jobs, by_key) != NULL;
+}
+
 struct mirror_job *mirror_queue_take(struct mirror_queue *queue)
 {
     struct list_node *first = list_first(&queue->waiting);

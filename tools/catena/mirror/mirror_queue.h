@@ -43,6 +43,7 @@ struct mirror_queue {
 void mirror_queue_init(struct mirror_queue *queue);
 void mirror_queue_release(struct mirror_queue *queue);
 void mirror_queue_add(struct mirror_queue *queue, struct slice key, struct catena_version changed);
+bool mirror_queue_has(const struct mirror_queue *queue, struct slice key);
 /* The one that has waited longest; NULL: none waits. It is given back by one of the next two. */
 struct mirror_job *mirror_queue_take(struct mirror_queue *queue);
 /* A failure counts until a later finish of the key has none. Only the first 10,000 keys are

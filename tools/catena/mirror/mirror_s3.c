@@ -378,7 +378,7 @@ static struct mirror_result is_source(void *context, bool *ret_is)
     return result;
 }
 
-static void *link_open(struct mirror_target *target)
+static void *link_open(void *target)
 {
     struct link *link = cli_alloc(sizeof *link);
     *link = (struct link){.server = CONTAINER_OF(target, struct server, target)};

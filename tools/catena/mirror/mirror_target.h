@@ -45,7 +45,7 @@ struct mirror_target {
     const struct name *name;
     char *place;     /* tells it from other targets, for the state file */
     bool is_dry_run; /* store and remove answer MIRROR_DONE where they would write; nothing does */
-    void *(*link_open)(struct mirror_target *target);
+    void *(*link_open)(void *target);
     void (*link_close)(void *link);
     /* As mirror_page_list. */
     struct mirror_result (*list)(void *link, struct mirror_page *page);

@@ -7,12 +7,6 @@
 
 enum { REMARK_EVERY_US = 60000000 };
 
-/* What the pool has for each thread. */
-struct worker {
-    struct mirror_target *target;
-    void *link;
-};
-
 /* The bytes of its key follow it. */
 struct line {
     struct mirror_review *review;
@@ -66,7 +60,7 @@ static struct mirror_result reconcile(struct mirror_workers *workers, struct mir
                                       struct slice to)
 {
     const struct mirror_plan *plan = workers->plan;
-    void *link = ((struct worker *)pool_local())->link;
+    void *link = pool_local();
     /* Under another prefix, a key of one side may be too long for the other, or empty. */
     const char *problem = name_key_problem((const char *)to.data, to.length);
     if (name_key_problem((const char *)source->key.data, source->key.length) != NULL)
@@ -218,10 +212,15 @@ void mirror_workers_unlock(struct mirror_workers *workers)
 }
 
 void mirror_workers_add(struct mirror_workers *workers, struct slice key,
-                        struct catena_version changed)
+                        struct catena_version changed, bool is_deleted)
 {
+    const struct mirror_plan *plan = workers->plan;
+    bool may_hold = is_deleted && key.length > 0 && plan->deletes && !plan->target->is_dry_run &&
+                    plan->target->sync_versions == NULL;
     mirror_workers_lock(workers);
-    mirror_queue_add(&workers->queue, key, changed);
+    if (!may_hold || mirror_queue_has(&workers->queue, key) ||
+        mirror_barrier_passes(&workers->barrier, (struct mirror_deletion){.key = key}))
+        mirror_queue_add(&workers->queue, key, changed);
     mirror_workers_unlock(workers);
 }
 
@@ -240,21 +239,6 @@ struct mirror_tally mirror_workers_report(struct mirror_workers *workers)
     return tally;
 }
 
-static void *open_worker(void *context)
-{
-    struct worker *worker = cli_alloc(sizeof *worker);
-    worker->target = context;
-    worker->link = worker->target->link_open(worker->target);
-    return worker;
-}
-
-static void close_worker(void *local)
-{
-    struct worker *worker = local;
-    worker->target->link_close(worker->link);
-    free(worker);
-}
-
 void mirror_workers_start(struct mirror_workers *workers, const struct mirror_plan *plan)
 {
     *workers = (struct mirror_workers){.plan = plan};
@@ -265,8 +249,8 @@ void mirror_workers_start(struct mirror_workers *workers, const struct mirror_pl
                                                    .threads = plan->jobs,
                                                    .is_patient = !plan->is_once,
                                                    .context = plan->target,
-                                                   .open = open_worker,
-                                                   .close = close_worker});
+                                                   .open = plan->target->link_open,
+                                                   .close = plan->target->link_close});
 }
 
 struct mirror_tally mirror_workers_stop(struct mirror_workers *workers)

@@ -33,9 +33,10 @@ struct mirror_workers {
 };
 
 void mirror_workers_start(struct mirror_workers *workers, const struct mirror_plan *plan);
-/* key: without the prefix. changed: see mirror_queue.h. */
+/* key: without the prefix. changed: see mirror_queue.h. is_deleted: the source is known to have
+ * lost the key and the target to have it, so its deletion may be held without asking either. */
 void mirror_workers_add(struct mirror_workers *workers, struct slice key,
-                        struct catena_version changed);
+                        struct catena_version changed, bool is_deleted);
 /* The queue and the barrier may be used between these two. */
 void mirror_workers_lock(struct mirror_workers *workers);
 void mirror_workers_unlock(struct mirror_workers *workers);
