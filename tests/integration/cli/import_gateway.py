@@ -393,6 +393,15 @@ def test_source_that_is_being_cleared():
     job.run("--delete", deleted=3, says="3 of 4")
 
 
+def test_new_name_arrives_before_the_old_one_goes():
+    job = new_job("renamed", "m", "z")
+    job.run(imported=2)
+    job.source.call("DELETE", "z")
+    faults.append((LISTING, lambda _: job.source.call("PUT", "a", b"value 1")))
+    job.run("--delete", imported=1, deleted=1)
+    assert [line["event"] for line in job.lines[-3:-1]] == ["imported", "deleted"]
+
+
 def test_prefix_without_keys_is_noted():
     job = new_job("typo", "dir/k")
     job.operands = ["typo/dri/", job.target.name]

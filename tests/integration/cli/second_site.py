@@ -641,10 +641,25 @@ def case_rename_behind_the_listing():
 def case_upload_of_a_killed_mirror():
     run("catena $A mb left; catena $B mb left")
     a.put("left/large", bytes(9 << 20))
-    for key in "large", "larger":
-        b.s3("POST", f"left/{key}", {"uploads": ""})
-    run(f"AWS_ACCESS_KEY_ID=admin AWS_SECRET_ACCESS_KEY={SECRET} catena $A mirror --once --endpoint {b.client.url.geturl()} left left")
-    equal(re.findall("<Key>(.*?)<", b.s3("GET", "left", {"uploads": ""}).body.decode()), ["larger"])
+    b.s3("POST", "left/large", {"uploads": ""})
+    mirror = (f"env AWS_ACCESS_KEY_ID=admin AWS_SECRET_ACCESS_KEY={SECRET} catena $A mirror --once --state left.state "
+              "--endpoint http://127.0.0.1:9002 left left")
+
+    def uploads():
+        return re.findall("<UploadId>(.*?)<", b.s3("GET", "left", {"uploads": ""}).body.decode())
+
+    others = uploads()
+    with ThreadingHTTPServer(("127.0.0.1", 9002), TroubledServer) as server:
+        server.token, server.hooks, server.troubles = None, {}, {"PUT": [(503, "SlowDown")] * 1000}
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        process = start(mirror, "mirror.log")
+        until("it sends a part", lambda: len(server.troubles["PUT"]) < 1000)
+        kill(process)
+        equal(len(uploads()), 2)
+        server.troubles = {}
+        run(mirror)
+        server.shutdown()
+    equal(uploads(), others)
 
 
 def case_appended_parts():

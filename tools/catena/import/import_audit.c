@@ -80,8 +80,8 @@ static void repair_task(void *task)
     if (result == IMPORT_OK && history->count > 0) {
         import_key(worker, history);
         worker->key = key;
-        if (has_versions && !import_is_stopped(worker->bucket) &&
-            !import_may_have_trouble(worker->bucket, key))
+        if (has_versions && worker->bucket->removals == NULL &&
+            !import_is_stopped(worker->bucket) && !import_may_have_trouble(worker->bucket, key))
             result = compare_current(worker);
     }
     import_key_conclude(worker, NULL, result);
@@ -129,9 +129,11 @@ static enum import_result pass_target(struct import_cursor *target,
     return IMPORT_OK;
 }
 
-static enum import_result compare_listings(struct import_worker *worker)
+enum import_result import_audit_listings(struct import_worker *worker)
 {
     struct import_bucket *bucket = worker->bucket;
+    if (bucket->import->is_dry_run)
+        return IMPORT_OK;
     struct import_cursor target = {.worker = worker, .wants_meta = true};
     struct s3_listing listing = {.prefix = bucket->below};
     struct import_history *open = NULL;
@@ -204,8 +206,7 @@ enum import_result import_audit(struct import_worker *worker)
     /* Without versions the import has gone by this very listing, and has just said that it failed.
      */
     bool is_known = bucket->versioning == CATENA_VERSIONING_OFF && bucket->has_trouble;
-    enum import_result result =
-        bucket->import->is_dry_run || is_known ? IMPORT_OK : compare_listings(worker);
+    enum import_result result = is_known ? IMPORT_OK : import_audit_listings(worker);
     return result == IMPORT_OK && !import_is_stopped(worker->bucket) ? report_uploads(worker)
                                                                      : result;
 }

@@ -9,5 +9,7 @@
 
 /* Main thread, with the pool drained. It also reports the source's open multipart uploads. */
 enum import_result import_audit(struct import_worker *worker);
+/* Only the comparison. While removals wait, it imports what is missing and judges nothing. */
+enum import_result import_audit_listings(struct import_worker *worker);
 
 #endif

@@ -132,6 +132,10 @@ static void copy_keys(struct import_worker *worker)
     if (result != IMPORT_OK)
         import_stop(worker);
     pool_drain(&bucket->pool);
+    /* A key that was renamed behind the listing gets its new name before it loses the old one. */
+    if (bucket->removals != NULL && !import_is_stopped(bucket) &&
+        import_audit_listings(worker) != IMPORT_OK)
+        import_stop(worker);
     import_removals_finish(worker, scan.passed_count);
     import_histories_free(open);
     s3_listing_release(&listing);

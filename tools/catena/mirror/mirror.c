@@ -41,7 +41,6 @@ struct mirror {
     uint64_t settled_us;
     bool has_settled;
     bool has_read_changes;
-    bool has_limit;          /* --max-delete */
     bool is_removal_refused; /* by the guard: for the rest of the run */
     uint64_t target_id;      /* of its bucket; 0: unknown */
     uint64_t identified_us;
@@ -164,11 +163,9 @@ static bool add_changes(struct mirror *mirror, uint32_t wait_ms, size_t *ret_cou
     for (size_t i = 0; i < *ret_count; i++) {
         struct slice key =
             slice_of(changes[i].key + prefix_length, changes[i].key_length - prefix_length);
-        /* The target may never have had the key, and a limit needs an exact count. */
-        bool is_deleted = changes[i].kind == CATENA_CHANGE_DELETED && !mirror->has_limit;
         mirror->has_read_changes = true;
         if (!is_journal(mirror->plan, key))
-            mirror_workers_add(&mirror->workers, key, changes[i].id, is_deleted);
+            mirror_workers_add(&mirror->workers, key, changes[i].id, false);
         mirror_metrics_change_read(mirror->metrics, changes[i].time_ms);
     }
     return true;
@@ -391,7 +388,7 @@ static bool compare(struct mirror *mirror)
 
 /* Stands in for drain() where there is no feed: lists the source again, and gives the workers the
  * keys that may have changed since the last listing. */
-static bool relist(struct mirror *mirror)
+static bool relist(struct mirror *mirror, bool *ret_differs)
 {
     uint64_t *before = mirror->sums;
     struct slice key;
@@ -403,6 +400,7 @@ static bool relist(struct mirror *mirror)
     while (peek_any(mirror, &sums, &key))
         sums.at = sums.page.count;
     keys.page.is_last = memcmp(before, mirror->sums, MIRROR_SLOTS * sizeof *before) == 0;
+    *ret_differs = !keys.page.is_last;
     for (; peek(mirror, &keys, &key); keys.at++) {
         size_t slot = mirror_slot_of(key);
         if (before[slot] != mirror->sums[slot] && wait_for_workers(mirror, PENDING_MAX))
@@ -420,9 +418,17 @@ static bool pass_barrier(struct mirror *mirror)
 {
     for (unsigned round = 0; round < BARRIER_ROUNDS_MAX; round++) {
         uint64_t absent = mirror->tally.absent;
-        if (!(mirror->watches ? drain(mirror, UINT64_MAX) : relist(mirror)) || !catch_up(mirror))
+        bool differs = false;
+        bool is_once = mirror->plan->is_once;
+        bool has_keys = mirror->watches ? drain(mirror, is_once ? ONCE_ROUNDS_MAX : UINT64_MAX)
+                                        : relist(mirror, &differs);
+        if (!has_keys && is_once && goes_on(mirror))
+            mirror->exit = cli_error(mirror->cli, CLI_FAILED,
+                                     "deletions are held back, because the mirror cannot catch up "
+                                     "with the source: run it again, with more --jobs");
+        if (!has_keys || !catch_up(mirror))
             return false;
-        if (mirror->tally.absent == absent)
+        if (mirror->tally.absent == absent && !differs)
             break;
     }
     return true;
@@ -436,7 +442,7 @@ static bool may_remove(struct mirror *mirror, uint64_t count)
     struct slice key;
     if (count == 0)
         return true;
-    bool has_limit = mirror->has_limit;
+    bool has_limit = cli_value(mirror->cli, "max-delete") != NULL;
     if (has_limit && !mirror->plan->target->is_dry_run)
         count += mirror->tally.events[MIRROR_EVENT_REMOVED];
     /* A comparison's own copies must not dilute the share. Otherwise it counts only as far as it
@@ -635,7 +641,6 @@ enum cli_exit mirror_run(const struct mirror_plan *plan, struct position_file *f
                             .cli = plan->cli,
                             .file = file,
                             .metrics = metrics,
-                            .has_limit = cli_value(plan->cli, "max-delete") != NULL,
                             .link = plan->target->link_open(plan->target),
                             .watches = !plan->is_once || file->path != NULL};
     mirror_workers_start(&mirror.workers, plan);

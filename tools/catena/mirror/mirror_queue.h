@@ -25,6 +25,7 @@ struct mirror_job {
     struct catena_version changed_since; /* the same, for the additions since it was taken */
     struct list_node waiting;
     enum mirror_failure failure; /* of its last finish */
+    uint64_t failing_since_us;   /* the workers' */
     bool is_parked;              /* it has failed, and waits for another change of its key */
     bool is_taken;
     bool is_stale; /* added again since it was taken */

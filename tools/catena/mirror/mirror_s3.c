@@ -2,10 +2,12 @@
 #include <inttypes.h>
 #include <openssl/evp.h>
 #include <stdlib.h>
+#include <unistd.h>
 
 #include "base/contract.h"
 #include "base/sealed.h"
 #include "base/system/clock.h"
+#include "base/system/file.h"
 #include "tools/catena/common/s3_options.h"
 #include "tools/catena/mirror/mirror_headers.h"
 #include "tools/catena/mirror/mirror_target.h"
@@ -14,6 +16,7 @@
 
 /* A part is in memory: it is signed with its hash. Objects of more than 10,000 get larger ones. */
 enum { MIRROR_PART_BYTES = 8388608, MD5_TEXT_SIZE = 25 };
+enum { LINKS_MAX = 260 }; /* more than the most jobs, with the main thread */
 
 struct server {
     struct mirror_target target;
@@ -21,6 +24,7 @@ struct server {
     struct s3_target s3;
     struct s3_target service; /* the same server without a bucket */
     struct unseal unseal;
+    atomic_uint link_count;
 };
 
 struct link {
@@ -28,6 +32,7 @@ struct link {
     struct s3 s3;
     struct text upload_key; /* of the multipart upload that is open, */
     struct text upload;     /* and "uploadId=..."; empty: none is */
+    char *note; /* the file that names it, for the run after a kill; NULL: there is no --state */
 };
 
 /* ---- requests ---- */
@@ -133,6 +138,13 @@ static struct mirror_result put(struct link *link, struct s3_request request,
 
 /* ---- multipart ---- */
 
+static void forget_upload(struct link *link)
+{
+    text_clear(&link->upload);
+    if (link->note != NULL)
+        (void)unlink(link->note);
+}
+
 /* If the server is away, the upload stays open here and is aborted later: its parts cost money. */
 static void abort_upload(struct link *link)
 {
@@ -142,7 +154,7 @@ static void abort_upload(struct link *link)
                                                                 .key = link->upload_key.data,
                                                                 .query = link->upload.data});
     if (result.exit != CLI_UNREACHABLE)
-        text_clear(&link->upload);
+        forget_upload(link);
     free(result.why);
 }
 
@@ -160,39 +172,38 @@ static struct mirror_result begin_upload(struct link *link, const char *key,
     text_append(&link->upload_key, "%s", key);
     text_clear(&link->upload);
     text_append(&link->upload, "uploadId=");
-    if (take_element(link, "UploadId", &link->upload))
-        return result;
-    text_clear(&link->upload);
-    return not_s3();
+    if (!take_element(link, "UploadId", &link->upload)) {
+        forget_upload(link);
+        return not_s3();
+    }
+    char *note = cli_format("%s %s", link->upload.data, key);
+    if (link->note != NULL && file_write(link->note, slice_of_text(note)) != ERR_OK)
+        (void)unlink(link->note); /* the copy matters more than the tidying */
+    free(note);
+    return result;
 }
 
-/* S3 does not show whose an upload is, but the mirror alone writes its keys. Without the right to
- * list uploads, those of a killed mirror stay. */
-static void abort_earlier_uploads(struct link *link, const char *key)
+/* Gives the link the note of that number, and aborts the upload that a killed run has noted there.
+ * S3 does not show whose an upload is, so no other is touched. */
+static void take_note(struct link *link, const char *state, unsigned number)
 {
-    struct text query = {0};
-    struct text found = {0};
-    struct slice rest = {0};
-    struct s3_xml_element upload;
-    text_append(&query, "prefix=");
-    gw_uri_encode(&query, slice_of_text(key), false);
-    text_append(&query, "&uploads=");
-    free(ask(link, (struct s3_request){.method = "GET", .query = query.data}).why);
-    char *page = cli_format("%s", text_cstr(&link->s3.answer.body));
-    (void)s3_xml_child(slice_of_text(page), "ListMultipartUploadsResult", &rest);
-    while (rest.length > 0 && s3_xml_take(&rest, &upload)) {
-        if (!s3_xml_text(upload.content, "Key", &found) || strcmp(text_cstr(&found), key) != 0 ||
-            !s3_xml_text(upload.content, "UploadId", &found) || found.length == 0)
-            continue;
-        text_clear(&query);
-        text_append(&query, "uploadId=");
-        gw_uri_encode(&query, slice_of(found.data, found.length), false);
-        free(ask(link, (struct s3_request){.method = "DELETE", .key = key, .query = query.data})
-                 .why);
+    struct buf *note = NULL;
+    free(link->note);
+    link->note = cli_format("%s.upload.%u", state, number);
+    if (file_read(link->note, 1 << 16, &note) != ERR_OK)
+        return;
+    char *text =
+        cli_format("%.*s", (int)buf_slice(note).length, (const char *)buf_slice(note).data);
+    const char *blank = strchr(text, ' ');
+    text_clear(&link->upload);
+    text_clear(&link->upload_key);
+    if (blank != NULL && blank[1] != '\0' && strncmp(text, "uploadId=", strlen("uploadId=")) == 0) {
+        text_append(&link->upload, "%.*s", (int)(blank - text), text);
+        text_append(&link->upload_key, "%s", blank + 1);
+        abort_upload(link);
     }
-    free(page);
-    text_release(&found);
-    text_release(&query);
+    free(text);
+    buf_unref(note);
 }
 
 static struct mirror_result put_in_parts(struct link *link, const char *key,
@@ -203,7 +214,6 @@ static struct mirror_result put_in_parts(struct link *link, const char *key,
     uint64_t left = source->size;
     uint64_t length = left / CATENA_PARTS_MAX < MIRROR_PART_BYTES ? MIRROR_PART_BYTES
                                                                   : left / CATENA_PARTS_MAX + 1;
-    abort_earlier_uploads(link, key);
     struct mirror_result result = begin_upload(link, key, headers);
     text_append(&parts, "<CompleteMultipartUpload>");
     for (unsigned number = 1; left > 0 && result.outcome == MIRROR_DONE; number++, left -= length) {
@@ -223,7 +233,7 @@ static struct mirror_result put_in_parts(struct link *link, const char *key,
     if (result.outcome == MIRROR_DONE && !answer_has(link, "</ETag>"))
         result = not_s3();
     if (result.outcome == MIRROR_DONE)
-        text_clear(&link->upload);
+        forget_upload(link);
     abort_upload(link);
     text_release(&parts);
     return result;
@@ -381,8 +391,16 @@ static struct mirror_result is_source(void *context, bool *ret_is)
 static void *link_open(void *target)
 {
     struct link *link = cli_alloc(sizeof *link);
-    *link = (struct link){.server = CONTAINER_OF(target, struct server, target)};
-    s3_init(&link->s3, &link->server->s3, NULL);
+    struct server *server = CONTAINER_OF(target, struct server, target);
+    const char *state = server->target.is_dry_run ? NULL : cli_value(server->cli, "state");
+    unsigned number = server->link_count++;
+    *link = (struct link){.server = server};
+    s3_init(&link->s3, &server->s3, NULL);
+    /* The first link is alone, and tidies up for all: the killed run may have had more jobs. */
+    for (unsigned other = LINKS_MAX; state != NULL && number == 0 && other > 0; other--)
+        take_note(link, state, other);
+    if (state != NULL)
+        take_note(link, state, number);
     return link;
 }
 
@@ -393,6 +411,7 @@ static void link_close(void *context)
     s3_release(&link->s3);
     text_release(&link->upload);
     text_release(&link->upload_key);
+    free(link->note);
     free(link);
 }
 

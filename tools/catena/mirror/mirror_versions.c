@@ -21,7 +21,8 @@ struct sync {
     struct side there;
     bool has_changed;
     bool has_copied;
-    bool is_held; /* a deletion waits for the barrier, and so do those after it */
+    bool holds_marker;  /* it waits for the barrier, and so do those above it */
+    bool holds_removal; /* the same; those above it are found again when it is released */
 };
 
 /* ---- listing ---- */
@@ -127,8 +128,9 @@ static struct mirror_result write_copy(const struct sync *sync,
 
 static bool may_delete(struct sync *sync, struct catena_version id, bool is_marker)
 {
-    sync->is_held = !sync->source->may_delete(sync->source, id, is_marker) || sync->is_held;
-    return !sync->is_held;
+    bool *holds = is_marker ? &sync->holds_marker : &sync->holds_removal;
+    *holds = !sync->source->may_delete(sync->source, id, is_marker) || *holds;
+    return !*holds;
 }
 
 static struct mirror_result copy_versions(struct sync *sync)
@@ -304,7 +306,7 @@ static struct mirror_result run(struct sync *sync)
         return cover_locked_version(sync, result);
     if (result.outcome != MIRROR_DONE)
         return result;
-    if (sync->is_held)
+    if (sync->holds_marker || sync->holds_removal)
         return mirror_plainly(MIRROR_HELD);
     report_differences(sync);
     return mirror_plainly(sync->has_changed ? MIRROR_DONE : MIRROR_SAME);

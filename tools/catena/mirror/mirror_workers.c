@@ -5,7 +5,11 @@
 #include "base/system/clock.h"
 #include "tools/shared/sealed_meta.h"
 
-enum { REMARK_EVERY_US = 60000000 };
+enum { REMARK_EVERY_US = 60000000, IDLE_US = 1000000 };
+
+/* All that this thread has begun since then has met an outage, and it has not been idle; 0: no. */
+static _Thread_local uint64_t failing_since_us;
+static _Thread_local uint64_t ended_us; /* its last key */
 
 /* The bytes of its key follow it. */
 struct line {
@@ -100,14 +104,16 @@ static void complain(struct mirror_workers *workers, const struct mirror_source 
 
 /* Pauses with the job in hand: else one key that fails would put all workers to sleep in turn.
  * False: the outage has lasted too long. */
-static bool waits_out(struct mirror_workers *workers, const struct mirror_source *source,
-                      struct mirror_result result)
+static bool waits_out(struct mirror_workers *workers, struct mirror_job *job,
+                      const struct mirror_source *source, struct mirror_result result)
 {
     uint64_t now_us = clock_monotonic_us();
+    if (failing_since_us == 0)
+        failing_since_us = now_us;
+    if (job->failing_since_us == 0 || job->failing_since_us > failing_since_us)
+        job->failing_since_us = failing_since_us;
+    struct pool_retry retry = {.since_us = job->failing_since_us};
     mirror_workers_lock(workers);
-    if (workers->failing_since_us == 0)
-        workers->failing_since_us = now_us;
-    struct pool_retry retry = {.since_us = workers->failing_since_us};
     if (now_us >= workers->remark_due_us) {
         workers->remark_due_us = now_us + REMARK_EVERY_US;
         complain(workers, source, result, false);
@@ -143,7 +149,6 @@ static void settle(struct mirror_workers *workers, struct mirror_job *job,
     bool has_versions = workers->plan->target->sync_versions != NULL;
     tally->same += result.outcome == MIRROR_SAME && (has_versions || !source->is_absent);
     tally->absent += source->is_absent;
-    workers->failing_since_us = 0;
     mirror_queue_finish(&workers->queue, job, failure);
 }
 
@@ -165,6 +170,8 @@ static void work(void *task)
     struct mirror_job *job = mirror_queue_take(&workers->queue);
     workers->tasks--;
     mirror_workers_unlock(workers);
+    if (clock_monotonic_us() - ended_us > IDLE_US)
+        failing_since_us = 0;
     struct text from = {0};
     struct text to = {0};
     struct mirror_source source = {
@@ -185,8 +192,12 @@ static void work(void *task)
                                                                        : MIRROR_EVENT_COPIED,
                                               .bytes = source.size});
     mirror_source_release(&source);
-    bool is_hopeless = result.exit == CLI_NOT_FOUND || result.exit == CLI_FENCED ||
-                       (result.outcome == MIRROR_LATER && !waits_out(workers, &source, result));
+    if (result.outcome != MIRROR_LATER)
+        failing_since_us = job->failing_since_us = 0;
+    bool is_hopeless =
+        result.exit == CLI_NOT_FOUND || result.exit == CLI_FENCED ||
+        (result.outcome == MIRROR_LATER && !waits_out(workers, job, &source, result));
+    ended_us = clock_monotonic_us();
     mirror_workers_lock(workers);
     settle(workers, job, &source, result, is_hopeless);
     mirror_workers_unlock(workers);

@@ -27,9 +27,8 @@ struct mirror_workers {
     struct mirror_queue queue;
     struct mirror_barrier barrier;
     struct mirror_tally tally;
-    size_t tasks;              /* in the pool, and not begun: one for each key that waits */
-    uint64_t failing_since_us; /* 0: the last key that ended met no outage */
-    uint64_t remark_due_us;    /* an outage is not told for each key */
+    size_t tasks;           /* in the pool, and not begun: one for each key that waits */
+    uint64_t remark_due_us; /* an outage is not told for each key */
 };
 
 void mirror_workers_start(struct mirror_workers *workers, const struct mirror_plan *plan);
