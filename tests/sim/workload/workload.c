@@ -10,6 +10,7 @@
 #include "tests/sim/event/events.h"
 #include "tests/sim/ledger.h"
 #include "tests/sim/workload/topic.h"
+#include "tests/sim/workload/work_prepare.h"
 
 enum {
     KEYS_MAX = 8,
@@ -69,7 +70,7 @@ struct workload {
     uint32_t values_capacity;
     struct map by_checksum;
     uint32_t under_way;
-    uint32_t prepared;
+    struct preparation preparation;
     bool is_running;
     struct workload_counts counts;
 };
@@ -770,50 +771,16 @@ void workload_read_all(struct workload *workload)
 
 /* ---- chains and bucket ---- */
 
-static void prepare_step(struct work *work);
-
-static void prepare_again(struct world *world, void *subject, uint64_t number)
-{
-    (void)world;
-    (void)number;
-    prepare_step(subject);
-}
-
-static void prepared(void *context, const struct cl_effect *effect)
-{
-    struct work *work = context;
-    enum err err = effect->result.err;
-    world_trace(work->workload->world, "prepare %u: %s %s", work->workload->prepared, err_name(err),
-                effect->result.text);
-    if (err == ERR_OK || err == ERR_EXISTS || err == ERR_BUCKET_EXISTS)
-        work->workload->prepared++;
-    if (work->workload->prepared < 2)
-        world_plan(work->workload->world, 100000, prepare_again, work, 0);
-    else
-        mem_free(work);
-}
-
-static void prepare_step(struct work *work)
-{
-    const struct sim_options *options = &work->workload->world->options;
-    if (work->workload->prepared == 0)
-        work->submit = (struct cl_submit){.kind = CL_OP_ADMIN,
-                                          .admin_op = WIRE_ADMIN_INIT_CHAINS,
-                                          .a = options->chains,
-                                          .b = options->replicas};
-    else
-        work->submit = (struct cl_submit){.kind = CL_OP_BUCKET_CREATE, .wall_ms = 1};
-    submit(work, prepared);
-}
-
 void workload_prepare(struct workload *workload)
 {
-    prepare_step(work_new(workload, 1));
+    workload->preparation =
+        (struct preparation){.world = workload->world, .deadline_us = DEADLINE_US};
+    preparation_begin(&workload->preparation);
 }
 
 bool workload_is_ready(const struct workload *workload)
 {
-    return workload->prepared == 2;
+    return workload->preparation.has_bucket;
 }
 
 /* ---- judgement ---- */
