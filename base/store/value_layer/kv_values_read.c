@@ -124,14 +124,8 @@ bool kv_values_place(struct kv_values *values, unsigned family, struct slice key
 {
     bool is_pointer = false;
     struct value_pointer pointer;
-    struct value_reader reader;
-    value_log_enter(values->log, &reader);
-    bool is_there = kv_values_look_up(values, family, key, &is_pointer, &pointer) == ERR_OK &&
-                    is_pointer && value_log_place(values->log, &pointer, key.length, ret_place);
-    if (is_there)
-        value_log_prefetch(values->log, &pointer, key.length);
-    value_log_leave(values->log, &reader);
-    return is_there;
+    return kv_values_look_up(values, family, key, &is_pointer, &pointer) == ERR_OK && is_pointer &&
+           value_log_place(values->log, &pointer, key.length, ret_place);
 }
 
 bool kv_values_points(const struct kv_values *values, unsigned family, struct slice key,

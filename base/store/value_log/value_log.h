@@ -253,8 +253,8 @@ struct value_place {
     uint64_t checksum;
 };
 
-/* False: the path of the directory is not known. */
-bool value_log_place(const struct value_log *log, const struct value_pointer *pointer,
-                     size_t key_length, struct value_place *ret_place);
+/* Waits until the value is in the page cache. False: the file is not there, or cannot be read. */
+bool value_log_place(struct value_log *log, const struct value_pointer *pointer, size_t key_length,
+                     struct value_place *ret_place);
 
 #endif

@@ -224,8 +224,28 @@ enum err value_log_read_cached(struct value_log *log, const struct value_pointer
     return err;
 }
 
-bool value_log_place(const struct value_log *log, const struct value_pointer *pointer,
-                     size_t key_length, struct value_place *ret_place)
+/* Waiting for the last page saves a copy. The kernel may cut the advice short, though, and a disk
+ * may finish the pages in any order. */
+static enum err load_pages(struct value_log *log, int fd, uint64_t offset, size_t length)
+{
+    uint8_t last = 0;
+    uint64_t begun_us = clock_monotonic_us();
+    (void)posix_fadvise(fd, (off_t)offset, (off_t)length, POSIX_FADV_WILLNEED);
+    enum err err = disk_read(fd, log->directory, offset + length - 1, &last, 1);
+    if (err == ERR_OK && lacks_pages(fd, offset, length)) {
+        struct buf *value = buf_new(length);
+        err = disk_read(fd, log->directory, offset, value->data, length);
+        buf_unref(value);
+    }
+    if (err == ERR_OK)
+        disk_meter_add(&log->meter, begun_us, clock_monotonic_us(), length);
+    return err;
+}
+
+/* It opens the file by its name, as the reader will: a kept descriptor would hide that it is gone.
+ */
+bool value_log_place(struct value_log *log, const struct value_pointer *pointer, size_t key_length,
+                     struct value_place *ret_place)
 {
     char path[SEGMENT_PATH_BYTES];
     ret_place->offset = pointer->offset + RECORD_HEADER_BYTES + key_length;
@@ -235,36 +255,22 @@ bool value_log_place(const struct value_log *log, const struct value_pointer *po
         return false;
     (void)text_format(ret_place->file, sizeof ret_place->file, "%s%s", log->real_directory,
                       strrchr(segment_path(log, pointer->segment, path), '/'));
-    return true;
+    int fd = open(ret_place->file, O_RDONLY | O_CLOEXEC);
+    if (fd < 0)
+        return false;
+    bool is_cached = pointer->length == 0 || !lacks_pages(fd, ret_place->offset, pointer->length) ||
+                     load_pages(log, fd, ret_place->offset, pointer->length) == ERR_OK;
+    close(fd);
+    return is_cached;
 }
 
-/* Reads the last `length` bytes of the value, for the page cache. */
-static void load_end(struct value_log *log, const struct value_pointer *pointer, uint64_t offset,
-                     size_t length)
-{
-    struct buf *bytes = buf_new(length);
-    (void)segment_read(log, pointer->segment, offset + pointer->length - length, bytes->data,
-                       length);
-    buf_unref(bytes);
-}
-
-/* Waiting for the last page saves a copy. The kernel may cut the advice short, though, and a disk
- * may finish the pages in any order. */
 void value_log_prefetch(struct value_log *log, const struct value_pointer *pointer,
                         size_t key_length)
 {
-    struct segment_file *place = NULL;
-    int fd = -1;
-    if (file_take(log, pointer->segment, &fd, &place) != ERR_OK)
-        return;
-    uint64_t offset = pointer->offset + RECORD_HEADER_BYTES + key_length;
-    if (pointer->length > 0 && lacks_pages(fd, offset, pointer->length)) {
-        (void)posix_fadvise(fd, (off_t)offset, (off_t)pointer->length, POSIX_FADV_WILLNEED);
-        load_end(log, pointer, offset, 1);
-        if (lacks_pages(fd, offset, pointer->length))
-            load_end(log, pointer, offset, pointer->length);
-    }
-    file_return(log, fd, place);
+    struct buf *value = buf_new(pointer->length);
+    (void)segment_read(log, pointer->segment, pointer->offset + RECORD_HEADER_BYTES + key_length,
+                       value->data, value->length);
+    buf_unref(value);
 }
 
 struct disk_meter *value_log_meter(struct value_log *log)
