@@ -85,11 +85,13 @@ uint32_t daemon_connections_bound(uint32_t wanted, uint32_t kept)
     return bound < wanted ? (uint32_t)bound : wanted;
 }
 
-void daemon_arenas_bound(void)
+uint32_t daemon_arenas_bound(void)
 {
     enum { PROCESSORS_PER_ARENA = 4 };
     uint32_t arenas = allowance_cpus() / PROCESSORS_PER_ARENA;
-    (void)mallopt(M_ARENA_MAX, arenas > 1 ? (int)arenas : 1);
+    arenas = arenas > 1 ? arenas : 1;
+    (void)mallopt(M_ARENA_MAX, (int)arenas);
+    return arenas;
 }
 
 void daemon_files_limit_raise(void)

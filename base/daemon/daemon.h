@@ -34,8 +34,8 @@ void daemon_stop_reload(struct daemon_stop *stop, void (*reload)(void *context),
 void daemon_stop_end(struct daemon_stop *stop);
 
 /* Few arenas of malloc. One thread allocates and another frees: with an arena for each, all of them
- * would hold what one could use again. Before any other thread is started. */
-void daemon_arenas_bound(void);
+ * would hold what one could use again. Before any other thread is started. Returns how many. */
+uint32_t daemon_arenas_bound(void);
 /* The soft limit of open files becomes the hard one. */
 void daemon_files_limit_raise(void);
 /* How many of the wanted connections may be accepted so that `kept` descriptors, or half of them

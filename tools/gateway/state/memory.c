@@ -14,9 +14,9 @@ enum {
  * again with the next: a quarter of the rate of large objects. */
 void gw_memory_keep(void)
 {
-    (void)mallopt(M_TRIM_THRESHOLD, SPARE_BYTES);
+    int share = SPARE_BYTES / (int)daemon_arenas_bound(); /* each arena keeps this much */
+    (void)mallopt(M_TRIM_THRESHOLD, share > KEPT_BYTES ? share : KEPT_BYTES);
     (void)mallopt(M_MMAP_THRESHOLD, KEPT_BYTES);
-    daemon_arenas_bound();
 }
 
 /* glibc trims only the end of the heap, and leaves room for the windows of several transfers
