@@ -512,7 +512,7 @@ static void publish(struct work *work)
 
 static void stage_chunk(struct work *work);
 
-static void abort_done(void *context, const struct cl_effect *effect)
+static void just_finish(void *context, const struct cl_effect *effect)
 {
     (void)effect;
     finish(context, false);
@@ -531,7 +531,7 @@ static void abandon(struct work *work)
         .key = key_slice(work),
         .upload = work->upload,
     };
-    submit(work, abort_done);
+    submit(work, just_finish);
 }
 
 static void commit(struct work *work)
@@ -594,12 +594,6 @@ static void stage_chunk(struct work *work)
     submit(work, stage_done);
 }
 
-static void side_stage_done(void *context, const struct cl_effect *effect)
-{
-    (void)effect;
-    finish(context, false);
-}
-
 /* R181: all chunks and the commit are submitted together. */
 static void stage_and_commit(struct work *work)
 {
@@ -610,7 +604,7 @@ static void stage_and_commit(struct work *work)
         side->submit = stage_of(work, index);
         side->assembled = side->submit.payload;
         work->workload->under_way++;
-        submit(side, side_stage_done);
+        submit(side, just_finish);
     }
     commit(work);
 }
