@@ -5,9 +5,7 @@
 
 #if defined(__x86_64__)
 
-#include <cpuid.h>
-
-/* Compiled twice, as a part of the functions for AVX2 and for AVX-512. */
+/* Compiled twice, as a part of the two functions at the end. */
 #define INLINE static inline __attribute__((always_inline, target("avx2")))
 
 typedef uint32_t words __attribute__((vector_size(4 * MD5_LANES)));
@@ -148,100 +146,6 @@ void md5_lanes_compress(enum md5_vectors vectors, struct md5_lane *lanes, size_t
         compress_avx2(lanes, count, length);
 }
 
-/* ---- SHA-256 ---- */
-
-typedef uint8_t octets __attribute__((vector_size(sizeof(words))));
-
-/* The first 32 bits of the fractions of the primes' cube roots. */
-static const uint32_t roots[64] = {
-    0x428a2f98, 0x71374491, 0xb5c0fbcf, 0xe9b5dba5, 0x3956c25b, 0x59f111f1, 0x923f82a4, 0xab1c5ed5,
-    0xd807aa98, 0x12835b01, 0x243185be, 0x550c7dc3, 0x72be5d74, 0x80deb1fe, 0x9bdc06a7, 0xc19bf174,
-    0xe49b69c1, 0xefbe4786, 0x0fc19dc6, 0x240ca1cc, 0x2de92c6f, 0x4a7484aa, 0x5cb0a9dc, 0x76f988da,
-    0x983e5152, 0xa831c66d, 0xb00327c8, 0xbf597fc7, 0xc6e00bf3, 0xd5a79147, 0x06ca6351, 0x14292967,
-    0x27b70a85, 0x2e1b2138, 0x4d2c6dfc, 0x53380d13, 0x650a7354, 0x766a0abb, 0x81c2c92e, 0x92722c85,
-    0xa2bfe8a1, 0xa81a664b, 0xc24b8b70, 0xc76c51a3, 0xd192e819, 0xd6990624, 0xf40e3585, 0x106aa070,
-    0x19a4c116, 0x1e376c08, 0x2748774c, 0x34b0bcb5, 0x391c0cb3, 0x4ed8aa4a, 0x5b9cca4f, 0x682e6ff3,
-    0x748f82ee, 0x78a5636f, 0x84c87814, 0x8cc70208, 0x90befffa, 0xa4506ceb, 0xbef9a3f7, 0xc67178f2};
-
-INLINE words rotated(words value, unsigned bits)
-{
-    return value >> bits | value << (32 - bits);
-}
-
-INLINE words from_big_endian(words value)
-{
-    return (words)__builtin_shufflevector((octets)value, (octets)value, 3, 2, 1, 0, 7, 6, 5, 4, 11,
-                                          10, 9, 8, 15, 14, 13, 12, 19, 18, 17, 16, 23, 22, 21, 20,
-                                          27, 26, 25, 24, 31, 30, 29, 28);
-}
-
-/* `schedule` holds the last 16 words, and begins as the block. */
-INLINE words next_word(words schedule[16], unsigned step)
-{
-    words *word = &schedule[step % 16];
-    if (step < 16)
-        return *word = from_big_endian(*word);
-    words far = schedule[(step - 15) % 16];
-    words near = schedule[(step - 2) % 16];
-    return *word += (rotated(far, 7) ^ rotated(far, 18) ^ far >> 3) + schedule[(step - 7) % 16] +
-                    (rotated(near, 17) ^ rotated(near, 19) ^ near >> 10);
-}
-
-INLINE void sha256_block(words state[8], words schedule[16])
-{
-    words v[8]; /* a to h of the standard, which move by one index with each step */
-    memcpy(v, state, sizeof v);
-#pragma GCC unroll 64
-    for (unsigned step = 0; step < 64; step++) {
-        unsigned at = 64 - step;
-        words a = v[at % 8];
-        words b = v[(at + 1) % 8];
-        words c = v[(at + 2) % 8];
-        words e = v[(at + 4) % 8];
-        words f = v[(at + 5) % 8];
-        words g = v[(at + 6) % 8];
-        words sum = v[(at + 7) % 8] + roots[step] + next_word(schedule, step) +
-                    (g ^ (e & (f ^ g))) + (rotated(e, 6) ^ rotated(e, 11) ^ rotated(e, 25));
-        v[(at + 3) % 8] += sum;
-        v[(at + 7) % 8] =
-            sum + (b ^ ((a ^ b) & (c ^ b))) + (rotated(a, 2) ^ rotated(a, 13) ^ rotated(a, 22));
-    }
-#pragma GCC unroll 8
-    for (unsigned k = 0; k < 8; k++)
-        state[k] += v[k];
-}
-
-__attribute__((target("avx512vl"))) void sha256_lanes_compress(struct sha256_lane *lanes,
-                                                               size_t count, size_t length)
-{
-    const uint8_t *bytes[MD5_LANES];
-    words state[8] = {0};
-    for (size_t i = 0; i < MD5_LANES; i++) {
-        const struct sha256_lane *lane = &lanes[i < count ? i : 0];
-        bytes[i] = lane->bytes;
-        for (unsigned k = 0; k < 8; k++)
-            state[k][i] = lane->state[k];
-    }
-    for (size_t at = 0; at < length; at += MD5_BLOCK_BYTES) {
-        words block[16];
-        load_transposed(bytes, at, block);
-        load_transposed(bytes, at + (MD5_BLOCK_BYTES / 2), block + 8);
-        sha256_block(state, block);
-    }
-    for (size_t i = 0; i < count; i++)
-        for (unsigned k = 0; k < 8; k++)
-            lanes[i].state[k] = state[k][i];
-}
-
-bool sha256_lanes_pay(void)
-{
-    unsigned eax = 0;
-    unsigned ebx = 0;
-    unsigned ecx = 0;
-    unsigned edx = 0;
-    return __get_cpuid_count(7, 0, &eax, &ebx, &ecx, &edx) != 0 && (ebx & bit_SHA) == 0;
-}
-
 #else
 
 enum md5_vectors md5_vectors_best(void)
@@ -253,19 +157,6 @@ void md5_lanes_compress(enum md5_vectors vectors, struct md5_lane *lanes, size_t
                         size_t length)
 {
     (void)vectors;
-    (void)lanes;
-    (void)count;
-    (void)length;
-    abort();
-}
-
-bool sha256_lanes_pay(void)
-{
-    return false;
-}
-
-void sha256_lanes_compress(struct sha256_lane *lanes, size_t count, size_t length)
-{
     (void)lanes;
     (void)count;
     (void)length;

@@ -3,7 +3,6 @@
 /* Only this older interface shows the state, which lanes have to take over and give back. */
 #define OPENSSL_SUPPRESS_DEPRECATED
 #include <openssl/md5.h>
-#include <openssl/sha.h>
 #include <pthread.h>
 #include <stdatomic.h>
 #include <stdlib.h>
@@ -20,7 +19,6 @@ struct piece {
 
 struct md5_pool {
     enum md5_vectors vectors;
-    bool defers_sha256;
     uint32_t seats;       /* streams that may defer: each holds a piece that it fills */
     uint32_t waiting_max; /* pieces in backlogs, beside those */
     atomic_uint long_streams;
@@ -28,18 +26,12 @@ struct md5_pool {
     pthread_mutex_t mutex;
     pthread_cond_t has_computed;
     struct list_node ready; /* streams with a backlog that are not taken, longest there first */
-    uint32_t taken;         /* streams in the turns that are running */
-    uint32_t backlogs;      /* streams that are ready or taken */
     struct md5_counts counts;
 };
 
-enum sha256_way { SHA256_NONE, SHA256_AT_ONCE, SHA256_WITH_MD5 };
-
 struct md5_stream {
     struct md5_pool *pool;
-    MD5_CTX context;   /* while there is a backlog: of the thread that has taken the stream */
-    SHA256_CTX sha256; /* the same, if it goes with the MD5 */
-    enum sha256_way sha256_way;
+    MD5_CTX context; /* while there is a backlog: of the thread that has taken the stream */
     uint64_t length;
     bool is_long;
     bool is_deferring; /* the context ends with a whole block, and the rest is in pieces */
@@ -52,13 +44,12 @@ struct md5_stream {
     bool is_taken;
 };
 
-struct md5_pool *md5_pool_new(enum md5_vectors vectors, bool defers_sha256, uint64_t bytes)
+struct md5_pool *md5_pool_new(enum md5_vectors vectors, uint64_t bytes)
 {
     struct md5_pool *pool = gw_zalloc(sizeof *pool);
     uint32_t pieces =
         (uint32_t)(bytes < MD5_POOL_BYTES_MAX ? bytes : MD5_POOL_BYTES_MAX) / MD5_PIECE_BYTES;
     pool->vectors = vectors;
-    pool->defers_sha256 = defers_sha256 && vectors == MD5_VECTORS_AVX512;
     pool->seats = vectors == MD5_VECTORS_NONE ? 0 : pieces / 5;
     pool->waiting_max = pieces - pool->seats;
     pthread_mutex_init(&pool->mutex, NULL);
@@ -93,39 +84,15 @@ struct turn {
     struct md5_lane lanes[MD5_LANES];
 };
 
-static void count_piece(unsigned *high, unsigned *low)
+static void count_piece(MD5_CTX *context)
 {
-    uint64_t bits = ((uint64_t)*high << 32 | *low) + 8ull * MD5_PIECE_BYTES;
-    *low = (uint32_t)bits;
-    *high = (uint32_t)(bits >> 32);
-}
-
-static void compute_sha256(const struct turn *turn)
-{
-    SHA256_CTX *contexts[MD5_LANES];
-    struct sha256_lane lanes[MD5_LANES];
-    size_t count = 0;
-    for (size_t i = 0; i < turn->count; i++) {
-        if (turn->streams[i]->sha256_way != SHA256_WITH_MD5)
-            continue;
-        contexts[count] = &turn->streams[i]->sha256;
-        memcpy(lanes[count].state, contexts[count]->h, sizeof lanes[count].state);
-        lanes[count++].bytes = turn->lanes[i].bytes;
-    }
-    if (count == 1)
-        (void)SHA256_Update(contexts[0], lanes[0].bytes, MD5_PIECE_BYTES);
-    if (count <= 1)
-        return;
-    sha256_lanes_compress(lanes, count, MD5_PIECE_BYTES);
-    for (size_t i = 0; i < count; i++) {
-        memcpy(contexts[i]->h, lanes[i].state, sizeof lanes[i].state);
-        count_piece(&contexts[i]->Nh, &contexts[i]->Nl);
-    }
+    uint64_t bits = ((uint64_t)context->Nh << 32 | context->Nl) + 8ull * MD5_PIECE_BYTES;
+    context->Nl = (uint32_t)bits;
+    context->Nh = (uint32_t)(bits >> 32);
 }
 
 static void compute(enum md5_vectors vectors, struct turn *turn)
 {
-    compute_sha256(turn);
     if (turn->count == 1) {
         (void)MD5_Update(&turn->streams[0]->context, turn->lanes[0].bytes, MD5_PIECE_BYTES);
         return;
@@ -137,7 +104,7 @@ static void compute(enum md5_vectors vectors, struct turn *turn)
         context->B = turn->lanes[i].state[1];
         context->C = turn->lanes[i].state[2];
         context->D = turn->lanes[i].state[3];
-        count_piece(&context->Nh, &context->Nl);
+        count_piece(context);
     }
 }
 
@@ -151,8 +118,7 @@ static void drop_first_piece(struct md5_stream *stream)
     struct piece *piece = first_piece(stream);
     list_remove(&piece->link);
     free(piece);
-    if (--stream->backlog_count == 0)
-        stream->pool->backlogs--;
+    stream->backlog_count--;
     stream->pool->counts.waiting--;
 }
 
@@ -182,19 +148,16 @@ static void work_off(struct md5_stream *stream)
 {
     struct md5_pool *pool = stream->pool;
     struct turn turn = {0};
-    /* A turn takes as long for few lanes as for all, so one is not split into two. */
-    if (stream->is_taken || (pool->taken > 0 && pool->backlogs <= MD5_LANES)) {
+    if (stream->is_taken) {
         pthread_cond_wait(&pool->has_computed, &pool->mutex);
         return;
     }
     take(&turn, stream);
     while (turn.count < MD5_LANES && !list_is_empty(&pool->ready))
         take(&turn, CONTAINER_OF(list_first(&pool->ready), struct md5_stream, ready_link));
-    pool->taken += (uint32_t)turn.count;
     pthread_mutex_unlock(&pool->mutex);
     compute(pool->vectors, &turn);
     pthread_mutex_lock(&pool->mutex);
-    pool->taken -= (uint32_t)turn.count;
     for (size_t i = 0; i < turn.count; i++)
         give_back(turn.streams[i]);
     pool->counts.turns++;
@@ -204,33 +167,13 @@ static void work_off(struct md5_stream *stream)
 
 /* ---- streams ---- */
 
-struct md5_stream *md5_stream_new(struct md5_pool *pool, bool with_sha256)
+struct md5_stream *md5_stream_new(struct md5_pool *pool)
 {
     struct md5_stream *stream = gw_zalloc(sizeof *stream);
     stream->pool = pool;
     (void)MD5_Init(&stream->context);
-    if (with_sha256) {
-        stream->sha256_way = pool->defers_sha256 ? SHA256_WITH_MD5 : SHA256_AT_ONCE;
-        (void)SHA256_Init(&stream->sha256);
-    }
     list_init(&stream->backlog);
     return stream;
-}
-
-/* Without a backlog. */
-static void compute_alone(struct md5_stream *stream, const uint8_t *bytes, size_t length)
-{
-    (void)MD5_Update(&stream->context, bytes, length);
-    if (stream->sha256_way == SHA256_WITH_MD5)
-        (void)SHA256_Update(&stream->sha256, bytes, length);
-}
-
-/* Work begins at three quarters, so that the others need not wait while one thread does it. */
-static bool is_fuller_than(const struct md5_stream *stream, uint32_t quarters)
-{
-    const struct md5_pool *pool = stream->pool;
-    return stream->backlog_count > MD5_BACKLOG_PIECES * quarters / 4 ||
-           (stream->backlog_count > 0 && pool->counts.waiting > pool->waiting_max * quarters / 4);
 }
 
 static void add_to_backlog(struct md5_stream *stream, struct piece *piece)
@@ -238,12 +181,11 @@ static void add_to_backlog(struct md5_stream *stream, struct piece *piece)
     struct md5_pool *pool = stream->pool;
     pthread_mutex_lock(&pool->mutex);
     list_append(&stream->backlog, &piece->link);
-    if (stream->backlog_count++ == 0) {
+    if (stream->backlog_count++ == 0)
         list_append(&pool->ready, &stream->ready_link);
-        pool->backlogs++;
-    }
     pool->counts.waiting++;
-    while (is_fuller_than(stream, pool->taken > 0 ? 4 : 3))
+    while (stream->backlog_count > MD5_BACKLOG_PIECES ||
+           (stream->backlog_count > 0 && pool->counts.waiting > pool->waiting_max))
         work_off(stream);
     pthread_mutex_unlock(&pool->mutex);
 }
@@ -294,7 +236,7 @@ static void catch_up(struct md5_stream *stream)
         work_off(stream);
     pthread_mutex_unlock(&stream->pool->mutex);
     if (stream->filled > 0)
-        compute_alone(stream, stream->filling->bytes, stream->filled);
+        (void)MD5_Update(&stream->context, stream->filling->bytes, stream->filled);
     leave_seat(stream);
 }
 
@@ -311,8 +253,6 @@ void md5_stream_update(struct md5_stream *stream, struct slice bytes)
 {
     size_t to_block = (size_t)(-stream->length % MD5_BLOCK_BYTES);
     size_t direct = 0;
-    if (stream->sha256_way == SHA256_AT_ONCE)
-        (void)SHA256_Update(&stream->sha256, bytes.data, bytes.length);
     stream->length += bytes.length;
     set_long(stream, stream->length > MD5_SHORT_BYTES);
     /* Without company the copy would be in vain. */
@@ -323,7 +263,7 @@ void md5_stream_update(struct md5_stream *stream, struct slice bytes)
         direct = bytes.length > to_block && take_seat(stream) ? to_block : bytes.length;
     }
     if (direct > 0)
-        compute_alone(stream, bytes.data, direct);
+        (void)MD5_Update(&stream->context, bytes.data, direct);
     if (direct < bytes.length)
         defer(stream, slice_of(bytes.data + direct, bytes.length - direct));
 }
@@ -333,12 +273,6 @@ void md5_stream_final(struct md5_stream *stream, uint8_t ret_value[MD5_BYTES])
     catch_up(stream);
     set_long(stream, false);
     (void)MD5_Final(ret_value, &stream->context);
-}
-
-void md5_stream_sha256(struct md5_stream *stream, uint8_t ret_value[MD5_SHA256_BYTES])
-{
-    PRE(stream->sha256_way != SHA256_NONE && !stream->is_deferring);
-    (void)SHA256_Final(ret_value, &stream->sha256);
 }
 
 static void drop_backlog(struct md5_stream *stream)
@@ -362,6 +296,6 @@ void md5_stream_free(struct md5_stream *stream)
     if (stream->is_deferring)
         drop_backlog(stream);
     set_long(stream, false);
-    explicit_bzero(stream, sizeof *stream); /* its contexts hold the value's last bytes */
+    explicit_bzero(&stream->context, sizeof stream->context); /* it holds the value's last bytes */
     free(stream);
 }

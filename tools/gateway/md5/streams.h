@@ -1,12 +1,11 @@
 /* The MD5 of values as they come in, computed together where several long ones are under way (D54).
- * A stream can compute the value's SHA-256 too, which shares its backlog where that pays (D209).
  *
  * Such a stream copies its bytes into a backlog and goes on. Only when its backlog or all of them
- * fill up, or at its end, does its thread compute, and takes the backlogs of other streams along
+ * are full, or at its end, does its thread compute, and takes the backlogs of other streams along
  * in the other lanes. So no stream ever waits for company, and one that stalls holds nobody up.
  *
  * A stream is in one thread's hands at a time. Up to MD5_SHORT_BYTES it touches nothing that is
- * shared; beyond, a call may wait for another thread's computation, of 0.1 to 0.5 ms a piece. */
+ * shared; beyond, a call may wait for another thread's computation, of about 0.1 ms a piece. */
 #ifndef CATENA_TOOLS_GATEWAY_MD5_STREAMS_H
 #define CATENA_TOOLS_GATEWAY_MD5_STREAMS_H
 
@@ -15,7 +14,6 @@
 
 enum {
     MD5_BYTES = 16,
-    MD5_SHA256_BYTES = 32,
     MD5_SHORT_BYTES = 128 * 1024,
     MD5_PIECE_BYTES = 64 * 1024,   /* backlogs consist of these */
     MD5_BACKLOG_PIECES = 32,       /* of one stream: its end has to wait for them */
@@ -33,18 +31,16 @@ struct md5_counts {
 };
 
 /* Its streams hold no more than `bytes` in pieces. Those that find no room, and all with
- * MD5_VECTORS_NONE, compute for themselves. defers_sha256: usually sha256_lanes_pay(). */
-struct md5_pool *md5_pool_new(enum md5_vectors vectors, bool defers_sha256, uint64_t bytes);
+ * MD5_VECTORS_NONE, compute for themselves. */
+struct md5_pool *md5_pool_new(enum md5_vectors vectors, uint64_t bytes);
 /* After its streams. NULL is allowed. */
 void md5_pool_free(struct md5_pool *pool);
 struct md5_counts md5_pool_counts(struct md5_pool *pool);
 
-struct md5_stream *md5_stream_new(struct md5_pool *pool, bool with_sha256);
+struct md5_stream *md5_stream_new(struct md5_pool *pool);
 void md5_stream_update(struct md5_stream *stream, struct slice bytes);
 /* Ends the computation. */
 void md5_stream_final(struct md5_stream *stream, uint8_t ret_value[MD5_BYTES]);
-/* Once, after the end of a stream that was made with it. */
-void md5_stream_sha256(struct md5_stream *stream, uint8_t ret_value[MD5_SHA256_BYTES]);
 /* At any time. NULL is allowed. */
 void md5_stream_free(struct md5_stream *stream);
 

@@ -244,7 +244,7 @@ static enum s3_error check_digests(struct s3 *s3, const char **ret_detail)
     if (rules->has_md5 && memcmp(rules->md5, sink->md5_value, sizeof rules->md5) != 0)
         return S3_BadDigest;
     if (rules->has_sha256) {
-        md5_stream_sha256(sink->md5, value);
+        (void)gw_checksum_final(sink->sha256, value);
         if (memcmp(rules->sha256, value, sizeof rules->sha256) != 0)
             return S3_XAmzContentSHA256Mismatch;
     }

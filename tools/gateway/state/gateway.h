@@ -136,6 +136,7 @@ struct sink {
     size_t small_capacity;
     uint64_t length;
     struct md5_stream *md5;
+    struct gw_checksum *sha256;
     struct gw_checksum *checksum;
     enum gw_checksum_kind checksum_kind;
     uint8_t md5_value[MD5_BYTES];

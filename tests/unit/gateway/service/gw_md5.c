@@ -1,4 +1,4 @@
-/* MD5 and SHA-256 in lanes, and streams that share them, against OpenSSL. */
+/* MD5 in lanes, and streams that share them, against OpenSSL. */
 #include <openssl/evp.h>
 #include <pthread.h>
 
@@ -17,30 +17,21 @@ struct upload {
     struct md5_stream *stream;
     const uint8_t *bytes;
     size_t length;
-    bool has_sha256;
 };
 
-static struct md5_pool *begin_with(enum md5_vectors vectors, bool defers_sha256, uint64_t bytes)
+static struct md5_pool *begin(enum md5_vectors vectors, uint64_t bytes)
 {
     prng_init(&prng, 15);
     for (size_t i = 0; i + 8 <= sizeof noise; i += 8) {
         uint64_t word = prng_next(&prng);
         memcpy(noise + i, &word, sizeof word);
     }
-    return md5_pool_new(vectors, defers_sha256, bytes);
-}
-
-static struct md5_pool *begin(enum md5_vectors vectors, uint64_t bytes)
-{
-    return begin_with(vectors, true, bytes);
+    return md5_pool_new(vectors, bytes);
 }
 
 static struct upload upload_of(struct md5_pool *pool, size_t number)
 {
-    bool has_sha256 = number != 1; /* so that the lanes of the two digests differ */
-    return (struct upload){.stream = md5_stream_new(pool, has_sha256),
-                           .bytes = noise + number * 13,
-                           .has_sha256 = has_sha256};
+    return (struct upload){.stream = md5_stream_new(pool), .bytes = noise + number * 13};
 }
 
 static void add(struct upload *upload, size_t length)
@@ -51,25 +42,14 @@ static void add(struct upload *upload, size_t length)
     upload->length += length;
 }
 
-static bool is_digest(const struct upload *upload, const EVP_MD *kind, const uint8_t *value)
-{
-    uint8_t wanted[EVP_MAX_MD_SIZE];
-    unsigned length = 0;
-    return EVP_Digest(upload->bytes, upload->length, wanted, &length, kind, NULL) == 1 &&
-           memcmp(value, wanted, length) == 0;
-}
-
 static bool ends_right(struct upload *upload)
 {
-    uint8_t value[MD5_SHA256_BYTES];
+    uint8_t value[MD5_BYTES];
+    uint8_t wanted[MD5_BYTES];
     md5_stream_final(upload->stream, value);
-    bool is_right = is_digest(upload, EVP_md5(), value);
-    if (upload->has_sha256) {
-        md5_stream_sha256(upload->stream, value);
-        is_right = is_right && is_digest(upload, EVP_sha256(), value);
-    }
     md5_stream_free(upload->stream);
-    return is_right;
+    return EVP_Digest(upload->bytes, upload->length, wanted, NULL, EVP_md5(), NULL) == 1 &&
+           memcmp(value, wanted, sizeof value) == 0;
 }
 
 /* Each gets `length` bytes, a piece after the other. */
@@ -101,16 +81,6 @@ START_TEST(every_number_of_lanes_computes_md5_with_all_vectors)
         ck_assert_int_eq(counts.pieces > counts.turns, vectors != MD5_VECTORS_NONE);
         md5_pool_free(pool);
     }
-}
-END_TEST
-
-START_TEST(sha256_can_stay_out_of_the_lanes)
-{
-    struct md5_pool *pool = begin_with(md5_vectors_best(), false, UINT64_MAX);
-    struct upload uploads[] = {upload_of(pool, 0), upload_of(pool, 2)};
-    add_in_turns(uploads, 2, MIB);
-    ck_assert(ends_right(&uploads[0]) && ends_right(&uploads[1]));
-    md5_pool_free(pool);
 }
 END_TEST
 
@@ -177,7 +147,7 @@ START_TEST(a_length_passes_two_to_the_32_bits_in_a_lane)
 {
     static const uint8_t zeros[MIB];
     struct md5_pool *pool = begin(md5_vectors_best(), UINT64_MAX);
-    struct md5_stream *stream = md5_stream_new(pool, false);
+    struct md5_stream *stream = md5_stream_new(pool);
     struct upload other = upload_of(pool, 0);
     uint8_t value[MD5_BYTES];
     char hex[2 * MD5_BYTES + 1];
@@ -251,7 +221,7 @@ START_TEST(threads_compute_for_each_other_and_leave_nothing_behind)
 END_TEST
 
 SUITE_MAIN("gw_md5", every_number_of_lanes_computes_md5_with_all_vectors,
-           sha256_can_stay_out_of_the_lanes, streams_that_keep_step_fill_the_lanes,
+           streams_that_keep_step_fill_the_lanes,
            a_short_stream_and_one_without_company_keep_nothing,
            backlogs_are_bounded_also_beside_streams_that_stall,
            a_length_passes_two_to_the_32_bits_in_a_lane,
