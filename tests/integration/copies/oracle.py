@@ -87,7 +87,7 @@ class Seen:
             "tags": sorted((tag.findtext("Key"), tag.findtext("Value")) for tag in xml(self.get({"tagging": ""})).iter("Tag")),
             "class": headers.get("x-amz-storage-class", "STANDARD"),
             "redirect": headers.get("x-amz-website-redirect-location"),
-            "ACL": "public-read" if entry["IsLatest"] == "true" and b"AllUsers" in self.get({"acl": ""}).body else "private",
+            "ACL": "public-read" if b"AllUsers" in self.get({"acl": ""}).body else "private",
             "lock": {name: value for name, value in headers.items() if name.startswith("x-amz-object-lock-") and value != "OFF"},
         }
         self.demand(entry["ETag"].strip('"') == self.etag == self.attributes.findtext("ETag"), "its ETag depends on the request")

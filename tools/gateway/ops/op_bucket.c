@@ -400,6 +400,6 @@ void op_stub(struct s3 *s3)
 {
     if (strcmp(s3->route.sub_resource, "acl") != 0)
         op_get_bucket_section(s3);
-    else if (s3_require_subject(s3))
+    else if (s3->route.key_length > 0 || s3_require_subject(s3)) /* it looks an object up itself */
         op_get_acl(s3);
 }
