@@ -11,6 +11,7 @@
 #include "base/contract.h"
 #include "base/daemon/log.h"
 #include "base/daemon/small_file.h"
+#include "base/store/space/kv_ballast.h"
 #include "base/system/directory_lock.h"
 #include "base/system/file.h"
 #include "base/text.h"
@@ -236,12 +237,14 @@ static enum err check_owner(const struct layout *layout, const struct label *lab
 /* In place of another link, or of a directory without segments. */
 static enum err make_link(const struct layout *layout)
 {
-    static const char *const leftovers[] = {"owner", "owner.copy", "ballast", "catena.lock"};
+    static const char *const leftovers[] = {"owner", "owner.copy", "catena.lock"};
     char path[PATH_MAX];
     if (is_same_directory(layout->inside, layout->outside))
         return ERR_OK;
     for (size_t i = 0; i < ARRAY_COUNT(leftovers) && !is_link(layout->inside); i++)
         (void)unlink(join(layout->inside, leftovers[i], path));
+    if (!is_link(layout->inside))
+        kv_ballast_remove(layout->inside);
     enum err err = directory_make(layout->store);
     if (err == ERR_OK && ((remove(layout->inside) != 0 && errno != ENOENT) ||
                           symlink(layout->outside, layout->inside) != 0))

@@ -4,6 +4,7 @@
 #include <fcntl.h>
 #include <limits.h>
 #include <linux/magic.h>
+#include <sys/param.h>
 #include <sys/stat.h>
 #include <sys/vfs.h>
 #include <unistd.h>
@@ -12,27 +13,42 @@
 #include "base/system/file.h"
 #include "base/text.h"
 
-enum { STAT_BLOCK_BYTES = 512 };
+enum { STAT_BLOCK_BYTES = 512, PIECE_SHARE = 8, PIECE_BYTES_MIN = 256 << 10 };
 
-static const char *path_of(const char *directory, char path[PATH_MAX])
+/* The files "ballast", "ballast.1" and so on. Only btrfs gets more than one. */
+struct pieces {
+    unsigned count;
+    uint64_t bytes;
+    uint64_t last_bytes;
+};
+
+static const char *path_of(const char *directory, unsigned piece, char path[PATH_MAX])
 {
-    return text_format(path, PATH_MAX, "%s/ballast", directory);
+    return piece == 0 ? text_format(path, PATH_MAX, "%s/ballast", directory)
+                      : text_format(path, PATH_MAX, "%s/ballast.%u", directory, piece);
+}
+
+static struct pieces pieces_of(const char *directory)
+{
+    char path[PATH_MAX];
+    struct stat status;
+    struct pieces pieces = {0};
+    for (; stat(path_of(directory, pieces.count, path), &status) == 0; pieces.count++) {
+        /* A copy of the directory may have made the file sparse. */
+        pieces.last_bytes = (uint64_t)MIN(status.st_blocks * STAT_BLOCK_BYTES, status.st_size);
+        pieces.bytes += pieces.last_bytes;
+    }
+    return pieces;
 }
 
 uint64_t kv_ballast_bytes(const char *directory)
 {
-    char path[PATH_MAX];
-    struct stat status;
-    if (stat(path_of(directory, path), &status) != 0)
-        return 0;
-    /* A copy of the directory may have made the file sparse. */
-    uint64_t allocated = (uint64_t)status.st_blocks * STAT_BLOCK_BYTES;
-    return allocated < (uint64_t)status.st_size ? allocated : (uint64_t)status.st_size;
+    return pieces_of(directory).bytes;
 }
 
 /* Not posix_fallocate, which writes every block where the file system cannot allocate. Returns 0 or
  * an errno. */
-static int grow(const char *path, uint64_t held_bytes, uint64_t bytes)
+static int grow_file(const char *path, uint64_t held_bytes, uint64_t bytes)
 {
     int fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
     if (fd < 0)
@@ -49,24 +65,60 @@ static int grow(const char *path, uint64_t held_bytes, uint64_t bytes)
 }
 
 /* btrfs frees an extent only as a whole, and at a quota it refuses to truncate but not to unlink.
- */
-static int shrink(const char *path, uint64_t bytes)
+ * Another program may take all that is unlinked, so no piece is a large part of the ballast. */
+static bool needs_pieces(const char *directory)
 {
     struct statfs system;
-    bool is_btrfs = statfs(path, &system) == 0 && system.f_type == BTRFS_SUPER_MAGIC;
-    if (!is_btrfs && truncate(path, (off_t)bytes) == 0)
-        return 0;
-    return unlink(path) == 0 && bytes > 0 ? grow(path, 0, bytes) : 0;
+    return statfs(directory, &system) == 0 && system.f_type == BTRFS_SUPER_MAGIC;
+}
+
+static int grow(const char *directory, uint64_t bytes)
+{
+    char path[PATH_MAX];
+    uint64_t piece_bytes =
+        needs_pieces(directory) ? MAX(PIECE_BYTES_MIN, bytes / PIECE_SHARE) : UINT64_MAX;
+    struct pieces pieces = pieces_of(directory);
+    int number = 0;
+    while (number == 0 && pieces.bytes < bytes) {
+        if (pieces.count == 0 || pieces.last_bytes >= piece_bytes) {
+            pieces.count++;
+            pieces.last_bytes = 0;
+        }
+        uint64_t step = MIN(bytes - pieces.bytes, piece_bytes - pieces.last_bytes);
+        number = grow_file(path_of(directory, pieces.count - 1, path), pieces.last_bytes,
+                           pieces.last_bytes + step);
+        pieces.bytes += step;
+        pieces.last_bytes += step;
+    }
+    return number;
+}
+
+/* May leave less than `bytes`. */
+static void shrink(const char *directory, uint64_t bytes)
+{
+    char path[PATH_MAX];
+    for (;;) {
+        struct pieces pieces = pieces_of(directory);
+        if (pieces.count == 0 || (pieces.bytes <= bytes && bytes > 0))
+            return;
+        uint64_t excess = pieces.bytes - bytes;
+        path_of(directory, pieces.count - 1, path);
+        if (excess < pieces.last_bytes && !needs_pieces(directory) &&
+            truncate(path, (off_t)(pieces.last_bytes - excess)) == 0)
+            return;
+        if (unlink(path) != 0)
+            return;
+    }
 }
 
 uint64_t kv_ballast_resize(const char *directory, uint64_t bytes)
 {
-    char path[PATH_MAX];
     uint64_t held_bytes = kv_ballast_bytes(directory);
     if (bytes == held_bytes)
         return held_bytes;
-    int number = bytes > held_bytes ? grow(path_of(directory, path), held_bytes, bytes)
-                                    : shrink(path_of(directory, path), bytes);
+    if (bytes < held_bytes)
+        shrink(directory, bytes);
+    int number = grow(directory, bytes);
     if (err_of_errno(number) == ERR_NO_SPACE)
         kv_space_refused(directory);
     kv_space_changed(true);
@@ -84,7 +136,6 @@ void kv_ballast_halve_if_short(const char *directory)
 
 void kv_ballast_remove(const char *directory)
 {
-    char path[PATH_MAX];
-    (void)unlink(path_of(directory, path));
+    shrink(directory, 0);
     kv_space_changed(true);
 }

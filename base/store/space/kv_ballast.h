@@ -8,7 +8,7 @@
 
 /* The space that it holds; 0 if there is none. */
 uint64_t kv_ballast_bytes(const char *directory);
-/* Returns the space that it holds afterwards: as much as before if it cannot grow, as on a file
+/* Returns the space that it holds afterwards: less than `bytes` if it cannot grow, as on a file
  * system without fallocate. Shrinking needs no file descriptor, and may free more than was asked.
  */
 uint64_t kv_ballast_resize(const char *directory, uint64_t bytes);

@@ -37,6 +37,7 @@ enum {
      * that were accepted before the disk filled up, and the tombstones. */
     BALLAST_HEADROOMS = 2,
     MARGINS_PER_DISK = 128,
+    UNPAUSED_MARGINS = 3, /* the last ones are for deletions, even if compactions stay unpaused */
     MARGIN_BYTES_MIN = 512 << 10,
     MARGIN_BYTES_MAX = 4 << 20,
     STEP_BYTES = 256 << 10,          /* enough for RocksDB's manifest and its file of options */
@@ -327,9 +328,10 @@ static bool release_for_manifest(struct kv_headroom *headroom, uint64_t kept_byt
     return true;
 }
 
+/* There are many families, and another program may take all that is released for each. */
 static void set_paused(struct kv_headroom *headroom, unsigned family, bool is_paused)
 {
-    if (!release_for_manifest(headroom, 0))
+    if (!release_for_manifest(headroom, UNPAUSED_MARGINS * headroom->margin_bytes))
         return;
     if (kv_rocksdb_pause_compactions(headroom->db, family, is_paused))
         headroom->is_paused[family] = is_paused;

@@ -76,6 +76,10 @@ check_batches() { # BUCKET: the first and the last
 remove_all() { "$catena" rm -q -r full/ >/dev/null || die "rm at the quota"; }
 stayed_up() { ! grep -E 'event=(halted|store_write_failed)|no space left for' "$work/node-1.log" || complain "a write failed"; }
 take_last_byte() { dd if=/dev/zero of="$disk/foreign" bs=16k oflag=append conv=notrunc status=none 2>/dev/null; }
+take_all_that_is_released() { # SECONDS: longer than the node needs to notice, and to shrink its ballast
+    local end=$((SECONDS + $1))
+    while [ $SECONDS -le $end ]; do take_last_byte; done
+}
 
 fill $((quota_mib / 4))
 stayed_up
@@ -116,7 +120,7 @@ fi
 say "another program takes the last byte; deletions work, and free space"
 rm -f "$disk/foreign"
 fill 0
-take_last_byte
+take_all_that_is_released 2
 remove_all
 batches=0
 until_true 120 "that a put works after all was deleted" put_batch
