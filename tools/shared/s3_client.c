@@ -186,7 +186,7 @@ enum http_outcome s3_do(struct s3 *s3, const struct s3_request *request)
 
 /* ---- retries ---- */
 
-static struct slice body_of(const struct s3 *s3)
+struct slice s3_body(const struct s3 *s3)
 {
     return slice_of(text_cstr(&s3->answer.body), s3->answer.body.length);
 }
@@ -194,9 +194,7 @@ static struct slice body_of(const struct s3 *s3)
 bool s3_error_is(const struct s3 *s3, const char *code)
 {
     struct slice error;
-    struct slice found;
-    return s3_xml_child(body_of(s3), "Error", &error) && s3_xml_child(error, "Code", &found) &&
-           slice_equal(found, slice_of_text(code));
+    return s3_xml_child(s3_body(s3), "Error", &error) && s3_xml_child_is(error, "Code", code);
 }
 
 static enum http_outcome attempt(struct s3 *s3, const struct s3_request *request)
@@ -211,7 +209,7 @@ static enum http_outcome attempt(struct s3 *s3, const struct s3_request *request
     if (outcome != HTTP_ANSWERED || (request->is_streamed && answer->status / 100 == 2))
         return outcome;
     outcome = http_receive_body(&s3->http, answer);
-    if (answer->status / 100 == 2 && s3_xml_root_is(body_of(s3), "Error"))
+    if (answer->status / 100 == 2 && s3_xml_root_is(s3_body(s3), "Error"))
         answer->status = 500;
     return outcome;
 }
@@ -221,7 +219,7 @@ static bool adopt_region(struct s3 *s3)
     struct slice error;
     struct slice region;
     if (!s3_error_is(s3, "AuthorizationHeaderMalformed") ||
-        !s3_xml_child(body_of(s3), "Error", &error) || !s3_xml_child(error, "Region", &region) ||
+        !s3_xml_child(s3_body(s3), "Error", &error) || !s3_xml_child(error, "Region", &region) ||
         !s3_region_is_valid(region) || slice_equal(region, slice_of_text(region_of(s3))))
         return false;
     (void)text_format(s3->region, sizeof s3->region, "%.*s", (int)region.length,

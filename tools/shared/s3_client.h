@@ -62,6 +62,8 @@ enum http_outcome s3_do(struct s3 *s3, const struct s3_request *request);
  * inside a 200 becomes status 500. If the server names another region, that is used from then on.
  * If the session token has expired, the credentials are read again. */
 enum http_outcome s3_call(struct s3 *s3, const struct s3_request *request);
+/* The body of the last answer. */
+struct slice s3_body(const struct s3 *s3);
 /* Whether the last answer has that <Code>. */
 bool s3_error_is(const struct s3 *s3, const char *code);
 

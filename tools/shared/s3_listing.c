@@ -41,12 +41,6 @@ void s3_listing_query(const struct s3_listing *listing, struct text *query)
     }
 }
 
-static bool child_is(struct slice parent, const char *name, const char *value)
-{
-    struct slice content;
-    return s3_xml_child(parent, name, &content) && slice_equal(content, slice_of_text(value));
-}
-
 static bool read_key(struct slice parent, const char *name, bool is_encoded, struct text *out)
 {
     struct text raw = {0};
@@ -63,7 +57,7 @@ static bool read_entry(struct s3_xml_element element, bool is_encoded, struct s3
     bool is_object = slice_equal(element.name, slice_of_text("Contents"));
     *entry = (struct s3_entry){
         .is_marker = slice_equal(element.name, slice_of_text("DeleteMarker")),
-        .is_latest = is_object || child_is(content, "IsLatest", "true"),
+        .is_latest = is_object || s3_xml_child_is(content, "IsLatest", "true"),
     };
     if (is_object || !s3_xml_text(content, "VersionId", &entry->version_id) ||
         entry->version_id.length == 0)
@@ -156,8 +150,8 @@ const char *s3_listing_parse(struct s3_listing *listing, struct slice answer)
         s3_xml_child(page, "Error", &error))
         return "the answer is not a complete S3 listing";
     /* Some servers ignore encoding-type. */
-    bool is_encoded = child_is(page, "EncodingType", "url");
-    bool is_truncated = child_is(page, "IsTruncated", "true");
+    bool is_encoded = s3_xml_child_is(page, "EncodingType", "url");
+    bool is_truncated = s3_xml_child_is(page, "IsTruncated", "true");
     const char *problem = read_entries(listing, page, is_encoded);
     if (problem == NULL && is_truncated)
         problem = advance(listing, page, is_encoded);

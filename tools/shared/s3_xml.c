@@ -72,6 +72,18 @@ bool s3_xml_child(struct slice parent, const char *name, struct slice *ret_conte
     return false;
 }
 
+bool s3_xml_child_is(struct slice parent, const char *name, const char *value)
+{
+    struct slice content;
+    return s3_xml_child(parent, name, &content) && slice_equal(content, slice_of_text(value));
+}
+
+bool s3_xml_contains(struct slice document, const char *text)
+{
+    return document.length > 0 &&
+           memmem(document.data, document.length, text, strlen(text)) != NULL;
+}
+
 bool s3_xml_text(struct slice parent, const char *name, struct text *out)
 {
     struct slice content;

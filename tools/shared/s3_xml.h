@@ -17,6 +17,10 @@ struct s3_xml_element {
 bool s3_xml_take(struct slice *rest, struct s3_xml_element *ret_element);
 /* The content of the first element of that name at the top level of `parent`. */
 bool s3_xml_child(struct slice parent, const char *name, struct slice *ret_content);
+/* Whether there is such an element, with exactly that content. */
+bool s3_xml_child_is(struct slice parent, const char *name, const char *value);
+/* Whether those bytes occur anywhere, tags included. */
+bool s3_xml_contains(struct slice document, const char *text);
 /* Replaces `out` by the decoded text of that element; it is empty if there is none. */
 bool s3_xml_text(struct slice parent, const char *name, struct text *out);
 /* Whether the document begins with that element, even if it is cut off. */

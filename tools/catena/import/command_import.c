@@ -179,9 +179,7 @@ static enum cli_exit run_page(struct import *import, struct s3 *s3, struct text 
     enum cli_exit exit = CLI_OK;
     enum http_outcome outcome =
         s3_call(s3, &(struct s3_request){.method = "GET", .query = query->data});
-    if (outcome == HTTP_ANSWERED &&
-        s3_xml_child(slice_of(s3->answer.body.data, s3->answer.body.length),
-                     "ListAllMyBucketsResult", &page)) {
+    if (outcome == HTTP_ANSWERED && s3_xml_child(s3_body(s3), "ListAllMyBucketsResult", &page)) {
         (void)s3_xml_child(page, "Buckets", &buckets);
         (void)s3_xml_text(page, "ContinuationToken", &text);
         exit = run_listed(import, s3->target, buckets);

@@ -3,18 +3,6 @@
 #include "base/hash.h"
 #include "tools/catena/common/update.h"
 
-void import_worker_init(struct import_worker *worker, struct import_bucket *bucket)
-{
-    *worker = (struct import_worker){.bucket = bucket};
-    s3_init(&worker->s3, &bucket->source, NULL);
-}
-
-void import_worker_release(struct import_worker *worker)
-{
-    s3_release(&worker->s3);
-    text_release(&worker->why);
-}
-
 struct catena_client *import_client(const struct import_worker *worker)
 {
     return worker->bucket->import->cli->client;
@@ -90,7 +78,6 @@ void import_queue(struct import_bucket *bucket, void (*task)(void *history),
 {
     uint64_t most = bucket->pool.setup.weight_max / bucket->import->jobs;
     uint64_t weight = history->count == 0 ? 1 : history->count < most ? history->count : most;
-    history->next = NULL;
     if (pool_enter(&bucket->pool, weight))
         pool_run(&bucket->pool, weight, task, history);
     else

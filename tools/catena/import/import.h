@@ -64,8 +64,6 @@ struct import_worker {
     enum cli_exit exit;
 };
 
-void import_worker_init(struct import_worker *worker, struct import_bucket *bucket);
-void import_worker_release(struct import_worker *worker);
 struct catena_client *import_client(const struct import_worker *worker);
 /* What every update of the worker's key carries. id: zeros for the newest version. */
 struct catena_op_options import_options(const struct import_worker *worker,

@@ -3,15 +3,11 @@
 #include "base/sealed.h"
 #include "tools/catena/import/import_attributes.h"
 #include "tools/catena/import/import_cursor.h"
+#include "tools/catena/import/import_gaps.h"
 #include "tools/catena/import/import_key.h"
 #include "tools/catena/import/import_source.h"
 #include "tools/shared/escape.h"
 #include "tools/shared/s3_xml.h"
-
-static bool is_ours(const struct import_bucket *bucket, const struct catena_version_item *item)
-{
-    return import_source_id_is_ours(bucket->id_prefix, catena_version_source_id(item));
-}
 
 /* ---- a key that differs ---- */
 
@@ -25,15 +21,10 @@ static enum import_result list_key(struct import_worker *worker,
     while (!listing.is_done && (result = import_source_list(worker, &listing)) == IMPORT_OK) {
         listing.is_done = listing.is_done || listing.after_key.length > worker->key.length;
         struct import_history *done = import_histories_add(&open, &listing);
-        struct import_history **at = &done;
-        while (*at != NULL && !slice_equal(import_history_key(*at), worker->key))
-            at = &(*at)->next;
-        if (*at != NULL && *ret_history == NULL) {
-            *ret_history = *at;
-            *at = (*at)->next;
-            (*ret_history)->next = NULL;
-        }
-        import_histories_free(done);
+        if (*ret_history == NULL)
+            *ret_history = import_histories_pick(done, worker->key);
+        else
+            import_histories_free(done);
     }
     import_histories_free(open);
     s3_listing_release(&listing);
@@ -55,7 +46,7 @@ static enum import_result compare_current(struct import_worker *worker)
     bool differs =
         exists != (found == IMPORT_OK) || (exists && import_etag_contradicts(etag, newest.items));
     if (result == IMPORT_OK && differs &&
-        (newest.count == 0 || is_ours(worker->bucket, newest.items)))
+        (newest.count == 0 || import_copy_is_ours(worker->bucket->id_prefix, newest.items)))
         result =
             import_fail(worker, IMPORT_REFUSED,
                         "its current object differs from the source's; if it has not changed "
@@ -94,7 +85,6 @@ static void repair_task(void *task)
 
 static void repair(struct import_bucket *bucket, struct import_history *history)
 {
-    history->next = NULL;
     if (import_may_have_trouble(bucket, import_history_key(history)))
         import_histories_free(history);
     else
@@ -107,26 +97,34 @@ static enum import_result pass_target(struct import_cursor *target,
                                       const struct import_history *listed, bool *ret_is_same)
 {
     struct import_bucket *bucket = target->worker->bucket;
-    for (; !import_is_stopped(bucket); target->at++) {
-        const struct catena_version_item *item = NULL;
-        enum catena_status status = import_cursor_peek(target, &item);
-        if (item == NULL)
-            return import_status(target->worker, status);
+    const struct catena_version_item *item = NULL;
+    while (!import_is_stopped(bucket) && (item = import_cursor_take(target, listed)) != NULL) {
         struct slice key = slice_of(item->key, item->key_length);
-        int order = listed == NULL ? -1 : slice_compare(key, import_history_key(listed));
         uint64_t size = item->size;
-        if (order > 0)
-            break;
-        if (!item->is_newest || item->is_marker || !is_ours(bucket, item))
+        if (!item->is_newest || item->is_marker || !import_copy_is_ours(bucket->id_prefix, item))
             continue;
         (void)meta_plain_size(slice_of(item->meta, item->meta_length), &size);
-        if (order == 0)
+        if (listed != NULL && slice_equal(key, import_history_key(listed)))
             *ret_is_same = size == listed->versions[0].size &&
                            !import_etag_contradicts(slice_of_text(listed->versions[0].etag), item);
         else if (bucket->versioning != CATENA_VERSIONING_OFF)
             repair(bucket, import_history_new(key));
     }
-    return IMPORT_OK;
+    return import_status(target->worker, target->status);
+}
+
+static enum import_result compare_listed(void *context, struct import_history *history)
+{
+    struct import_cursor *target = context;
+    struct import_bucket *bucket = target->worker->bucket;
+    bool is_same = false;
+    enum import_result result = pass_target(target, history, &is_same);
+    if (result == IMPORT_OK && !is_same &&
+        slice_starts_with(import_history_key(history), bucket->below))
+        repair(bucket, history);
+    else
+        import_histories_free(history);
+    return result;
 }
 
 enum import_result import_audit_listings(struct import_worker *worker)
@@ -135,33 +133,11 @@ enum import_result import_audit_listings(struct import_worker *worker)
     if (bucket->import->is_dry_run)
         return IMPORT_OK;
     struct import_cursor target = {.worker = worker, .wants_meta = true};
-    struct s3_listing listing = {.prefix = bucket->below};
-    struct import_history *open = NULL;
-    enum import_result result = IMPORT_OK;
-    while (result == IMPORT_OK && !listing.is_done && !import_is_stopped(bucket)) {
-        result = import_source_list(worker, &listing);
-        struct import_history *list =
-            result == IMPORT_OK ? import_histories_add(&open, &listing) : NULL;
-        while (list != NULL) {
-            struct import_history *history = list;
-            bool is_same = false;
-            list = history->next;
-            history->next = NULL;
-            if (result == IMPORT_OK)
-                result = pass_target(&target, history, &is_same);
-            if (result == IMPORT_OK && !is_same &&
-                slice_starts_with(import_history_key(history), bucket->below))
-                repair(bucket, history);
-            else
-                import_histories_free(history);
-        }
-        pool_pump(&bucket->pool);
-    }
+    enum import_result result =
+        import_gaps_walk(worker, bucket->below, false, compare_listed, &target);
     if (result == IMPORT_OK)
         result = pass_target(&target, NULL, NULL);
     pool_drain(&bucket->pool);
-    import_histories_free(open);
-    s3_listing_release(&listing);
     import_cursor_release(&target);
     return result;
 }
@@ -193,8 +169,7 @@ static enum import_result report_uploads(struct import_worker *worker)
             "an open multipart upload is not imported; complete or abort it at the source");
         worker->key = slice_of(NULL, 0);
     }
-    if (memmem(document.data, document.length, "<IsTruncated>true<",
-               strlen("<IsTruncated>true<")) != NULL)
+    if (s3_xml_contains(document, "<IsTruncated>true<"))
         import_remark(worker, event, NULL, "the source has further open multipart uploads");
     text_release(&text);
     return result == IMPORT_STOP ? result : IMPORT_OK;

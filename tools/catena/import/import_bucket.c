@@ -30,20 +30,16 @@ struct scan {
 static enum import_result queue_unlisted(struct scan *scan, const struct import_history *listed)
 {
     struct import_bucket *bucket = scan->worker->bucket;
-    for (; !import_is_stopped(bucket); scan->target.at++) {
-        const struct catena_version_item *item = NULL;
-        enum catena_status status = import_cursor_peek(&scan->target, &item);
-        if (item == NULL)
-            return import_status(scan->worker, status);
+    const struct catena_version_item *item = NULL;
+    while (!import_is_stopped(bucket) &&
+           (item = import_cursor_take(&scan->target, listed)) != NULL) {
         struct slice key = slice_of(item->key, item->key_length);
-        int order = listed == NULL ? -1 : slice_compare(key, import_history_key(listed));
-        if (order > 0)
-            break;
+        bool is_listed = listed != NULL && slice_equal(key, import_history_key(listed));
         scan->passed_count++;
         text_clear(&scan->passed);
         text_append_bytes(&scan->passed, key);
-        if (order == 0 || slice_equal(key, slice_of(scan->unlisted.data, scan->unlisted.length)) ||
-            !import_source_id_is_ours(bucket->id_prefix, catena_version_source_id(item)))
+        if (is_listed || slice_equal(key, slice_of(scan->unlisted.data, scan->unlisted.length)) ||
+            !import_copy_is_ours(bucket->id_prefix, item))
             continue;
         /* An old server that was wiped must not take the only remaining copy with it. */
         if (!scan->has_listed_keys && bucket->import->deletes)
@@ -54,7 +50,7 @@ static enum import_result queue_unlisted(struct scan *scan, const struct import_
         text_append_bytes(&scan->unlisted, key);
         import_queue(scan->worker->bucket, import_key_task, import_history_new(key));
     }
-    return IMPORT_OK;
+    return import_status(scan->worker, scan->target.status);
 }
 
 /* S3 silently omits the tags and locks of an object if the caller may not read them. Asking for
@@ -84,48 +80,39 @@ static enum import_result check_rights(struct scan *scan, const struct import_hi
     return result == IMPORT_STOP ? result : IMPORT_OK;
 }
 
-static enum import_result queue_listed(struct scan *scan, struct import_history *list)
+static enum import_result queue_listed(void *context, struct import_history *history)
 {
+    struct scan *scan = context;
+    struct slice key = import_history_key(history);
     enum import_result result = IMPORT_OK;
-    while (list != NULL && result == IMPORT_OK) {
-        struct import_history *next = list->next;
-        scan->has_listed_keys = true;
-        if (!slice_starts_with(import_history_key(list), scan->worker->bucket->below))
-            result = import_fail(scan->worker, IMPORT_STOP,
-                                 "the source lists keys outside the prefix that was asked for");
-        if (result == IMPORT_OK)
-            result = check_rights(scan, list);
-        if (result == IMPORT_OK)
-            result = queue_unlisted(scan, list);
-        if (result == IMPORT_OK) {
-            /* The cursor is beyond the key, and everything that it passed sorts before it. */
-            list->is_new = slice_compare(slice_of(scan->passed.data, scan->passed.length),
-                                         import_history_key(list)) < 0;
-            import_queue(scan->worker->bucket, import_key_task, list);
-            list = next;
-        }
+    scan->has_listed_keys = true;
+    if (!slice_starts_with(key, scan->worker->bucket->below))
+        result = import_fail(scan->worker, IMPORT_STOP,
+                             "the source lists keys outside the prefix that was asked for");
+    if (result == IMPORT_OK)
+        result = check_rights(scan, history);
+    if (result == IMPORT_OK)
+        result = queue_unlisted(scan, history);
+    if (result != IMPORT_OK) {
+        import_histories_free(history);
+        return result;
     }
-    import_histories_free(list);
-    return result;
+    /* The cursor is beyond the key, and everything that it passed sorts before it. */
+    history->is_new = slice_compare(slice_of(scan->passed.data, scan->passed.length), key) < 0;
+    import_queue(scan->worker->bucket, import_key_task, history);
+    return IMPORT_OK;
 }
 
 static void copy_keys(struct import_worker *worker)
 {
     struct import_bucket *bucket = worker->bucket;
     struct scan scan = {.worker = worker, .target.worker = worker};
-    struct s3_listing listing = {.prefix = bucket->below,
-                                 .wants_versions = bucket->versioning != CATENA_VERSIONING_OFF};
-    struct import_history *open = NULL;
-    enum import_result result = IMPORT_OK;
-    while (result == IMPORT_OK && !listing.is_done && !import_is_stopped(bucket)) {
-        result = import_gaps_list(worker, &listing);
-        if (result == IMPORT_OK)
-            result = queue_listed(&scan, import_histories_add(&open, &listing));
-        pool_pump(&bucket->pool);
-    }
+    enum import_result result = import_gaps_walk(
+        worker, bucket->below, bucket->versioning != CATENA_VERSIONING_OFF, queue_listed, &scan);
+    bool is_whole = !import_is_stopped(bucket);
     if (result == IMPORT_OK)
         result = queue_unlisted(&scan, NULL);
-    if (result == IMPORT_OK && listing.is_done && !scan.has_listed_keys && bucket->below.length > 0)
+    if (result == IMPORT_OK && is_whole && !scan.has_listed_keys && bucket->below.length > 0)
         import_remark(worker, IMPORT_NOTE, NULL,
                       "nothing matches: no key at the source starts with %.*s",
                       (int)bucket->below.length, (const char *)bucket->below.data);
@@ -137,8 +124,6 @@ static void copy_keys(struct import_worker *worker)
         import_audit_listings(worker) != IMPORT_OK)
         import_stop(worker);
     import_removals_finish(worker, scan.passed_count);
-    import_histories_free(open);
-    s3_listing_release(&listing);
     import_cursor_release(&scan.target);
     text_release(&scan.unlisted);
     text_release(&scan.passed);
@@ -152,27 +137,30 @@ static void describe(void *context, char title[POOL_TITLE_SIZE])
                       bucket->name, counts[IMPORT_IMPORTED], counts[IMPORT_PRESENT]);
 }
 
-static void *open_worker(void *bucket)
+static void *open_worker(void *context)
 {
+    struct import_bucket *bucket = context;
     struct import_worker *worker = cli_alloc(sizeof *worker);
-    import_worker_init(worker, bucket);
+    *worker = (struct import_worker){.bucket = bucket};
+    s3_init(&worker->s3, &bucket->source, NULL);
     return worker;
 }
 
-static void close_worker(void *worker)
+static void close_worker(void *context)
 {
-    import_worker_release(worker);
+    struct import_worker *worker = context;
+    s3_release(&worker->s3);
+    text_release(&worker->why);
     free(worker);
 }
 
 enum cli_exit import_bucket_run(struct import_bucket *bucket)
 {
     const struct import *import = bucket->import;
-    struct import_worker worker;
+    struct import_worker *worker = open_worker(bucket);
     char region[REGION_BYTES_MAX + 1];
     const char *given_region = bucket->source.region;
     (void)pthread_mutex_init(&bucket->lock, NULL);
-    import_worker_init(&worker, bucket);
     bucket->troubles = mem_calloc(IMPORT_TROUBLE_BYTES, sizeof *bucket->troubles);
     pool_open(&bucket->pool,
               &(struct pool_setup){.cli = import->cli,
@@ -183,22 +171,22 @@ enum cli_exit import_bucket_run(struct import_bucket *bucket)
                                        import->cli->is_json || import->is_dry_run ? NULL : describe,
                                    .open = open_worker,
                                    .close = close_worker});
-    enum import_result result = import_settings_begin(&worker);
+    enum import_result result = import_settings_begin(worker);
     /* A worker that begins with a HEAD could not learn the region by itself. */
-    if (worker.s3.region[0] != '\0')
-        bucket->source.region = text_format(region, sizeof region, "%s", worker.s3.region);
+    if (worker->s3.region[0] != '\0')
+        bucket->source.region = text_format(region, sizeof region, "%s", worker->s3.region);
     if (result == IMPORT_OK)
-        copy_keys(&worker);
+        copy_keys(worker);
     if (result == IMPORT_OK && !import_is_stopped(bucket))
-        result = import_audit(&worker);
+        result = import_audit(worker);
     if (result == IMPORT_OK && !import_is_stopped(bucket))
-        result = import_settings_end(&worker);
+        result = import_settings_end(worker);
     if (result != IMPORT_OK)
-        import_stop(&worker);
+        import_stop(worker);
     pool_close(&bucket->pool);
     mem_free(bucket->troubles);
     bucket->source.region = given_region;
-    import_worker_release(&worker);
+    close_worker(worker);
     (void)pthread_mutex_destroy(&bucket->lock);
     return interrupt_seen() ? CLI_INTERRUPTED : (enum cli_exit)atomic_load(&bucket->stop);
 }

@@ -27,14 +27,19 @@ static enum catena_status fetch(struct import_cursor *cursor)
     return status;
 }
 
-enum catena_status import_cursor_peek(struct import_cursor *cursor,
-                                      const struct catena_version_item **ret_item)
+const struct catena_version_item *import_cursor_take(struct import_cursor *cursor,
+                                                     const struct import_history *last)
 {
     bool has_more = cursor->has_begun ? cursor->page.truncated : cursor->worker->bucket->exists;
-    enum catena_status status =
-        cursor->at == cursor->page.count && has_more ? fetch(cursor) : CATENA_OK;
-    *ret_item = cursor->at < cursor->page.count ? &cursor->page.items[cursor->at] : NULL;
-    return status;
+    cursor->status = cursor->at == cursor->page.count && has_more ? fetch(cursor) : CATENA_OK;
+    if (cursor->at == cursor->page.count)
+        return NULL;
+    const struct catena_version_item *item = &cursor->page.items[cursor->at];
+    if (last != NULL &&
+        slice_compare(slice_of(item->key, item->key_length), import_history_key(last)) > 0)
+        return NULL;
+    cursor->at++;
+    return item;
 }
 
 void import_cursor_release(struct import_cursor *cursor)
@@ -45,14 +50,10 @@ void import_cursor_release(struct import_cursor *cursor)
 enum catena_status import_cursor_find_others(struct import_worker *worker, bool *ret_has_others)
 {
     struct import_cursor cursor = {.worker = worker};
-    const struct catena_version_item *item = NULL;
-    enum catena_status status = import_cursor_peek(&cursor, &item);
-    while (item != NULL &&
-           import_source_id_is_ours(worker->bucket->id_prefix, catena_version_source_id(item))) {
-        cursor.at++;
-        status = import_cursor_peek(&cursor, &item);
-    }
+    const struct catena_version_item *item = import_cursor_take(&cursor, NULL);
+    while (item != NULL && import_copy_is_ours(worker->bucket->id_prefix, item))
+        item = import_cursor_take(&cursor, NULL);
     *ret_has_others = item != NULL;
     import_cursor_release(&cursor);
-    return status;
+    return cursor.status;
 }

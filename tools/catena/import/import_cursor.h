@@ -9,13 +9,15 @@ struct import_cursor {
     struct import_worker *worker;
     bool wants_meta; /* may be set too */
     struct catena_versions page;
-    size_t at; /* increment it to go on */
+    size_t at;
     bool has_begun;
+    enum catena_status status; /* of the last take */
 };
 
-/* *ret_item is NULL at the end, and valid until the next call. */
-enum catena_status import_cursor_peek(struct import_cursor *cursor,
-                                      const struct catena_version_item **ret_item);
+/* The next version, valid until the next call. NULL at the end, after a failure, or if its key is
+ * beyond that of `last`, which may be NULL. */
+const struct catena_version_item *import_cursor_take(struct import_cursor *cursor,
+                                                     const struct import_history *last);
 void import_cursor_release(struct import_cursor *cursor);
 /* Whether the target has any version that was not imported from this source. */
 enum catena_status import_cursor_find_others(struct import_worker *worker, bool *ret_has_others);

@@ -20,11 +20,6 @@ static struct slice bytes_of(const struct text *text)
     return slice_of(text_cstr(text), text->length);
 }
 
-static bool contains(struct slice document, const char *text)
-{
-    return memmem(document.data, document.length, text, strlen(text)) != NULL;
-}
-
 /* The content of the root element; empty if there is none. */
 static struct slice content_of(struct slice document)
 {
@@ -123,7 +118,7 @@ static void convert_public_block(struct import_conversion *conversion)
 static void convert_encryption(struct import_conversion *conversion)
 {
     struct gw_encryption_rule rule = {.has_default =
-                                          contains(conversion->document, "<SSEAlgorithm>")};
+                                          s3_xml_contains(conversion->document, "<SSEAlgorithm>")};
     if (gw_encryption_blocks_sse_c(conversion->document))
         rule.blocked = GW_BLOCKED_SSE_C;
     if (rule.has_default)
@@ -163,7 +158,7 @@ static void convert_rule(struct import_conversion *conversion, struct slice cont
     text_append(&rule, "<Rule>");
     for (const uint8_t *begin = content.data; s3_xml_take(&content, &element);
          begin = content.data) {
-        if (contains(element.name, "Transition"))
+        if (s3_xml_contains(element.name, "Transition"))
             text_append(next_loss(conversion), "a transition of rule \"%s\" is left out",
                         text_cstr(&id));
         else
@@ -242,7 +237,7 @@ static void convert_policy(struct import_conversion *conversion)
 
 static void report_if_set(struct import_conversion *conversion)
 {
-    if (contains(content_of(conversion->document), "</"))
+    if (s3_xml_contains(content_of(conversion->document), "</"))
         (void)is_accepted(conversion, S3_NotImplemented, "it refers to services of the source");
 }
 
@@ -254,7 +249,7 @@ bool import_acl_has_grants(struct slice document)
     (void)s3_xml_child(content_of(document), "AccessControlList", &grants);
     while (grants.length > 0 && s3_xml_take(&grants, &grant))
         count++;
-    return count > 1 || contains(document, "<URI>");
+    return count > 1 || s3_xml_contains(document, "<URI>");
 }
 
 static void report_grants(struct import_conversion *conversion)

@@ -11,6 +11,7 @@ enum { STEM_BYTES_MAX = 1024 };
 
 struct search {
     struct import_worker *worker;
+    struct slice prefix; /* during queue_prefix() */
     bool has_queued;
 };
 
@@ -23,40 +24,31 @@ static bool may_skip_keys(const struct import_worker *worker)
            strstr(text_cstr(&answer->body), "<EncodingType>url<") == NULL;
 }
 
-/* Queues the keys that begin with the prefix, or with is_exact the one that equals it. */
-static void queue(struct search *search, struct import_history *list, struct slice prefix,
-                  bool is_exact)
+static void queue(struct search *search, struct import_history *history)
 {
-    while (list != NULL) {
-        struct import_history *history = list;
-        list = history->next;
-        history->next = NULL;
-        if (slice_starts_with(import_history_key(history), prefix) &&
-            (!is_exact || history->key.length == prefix.length)) {
-            import_queue(search->worker->bucket, import_key_task, history);
-            search->has_queued = true;
-        } else {
-            import_histories_free(history);
-        }
-    }
+    import_queue(search->worker->bucket, import_key_task, history);
+    search->has_queued = true;
 }
 
+static enum import_result queue_if_below(void *context, struct import_history *history)
+{
+    struct search *search = context;
+    if (slice_starts_with(import_history_key(history), search->prefix))
+        queue(search, history);
+    else
+        import_histories_free(history);
+    return IMPORT_OK;
+}
+
+/* Queues the keys that begin with the stem and that byte. */
 static enum import_result queue_prefix(struct search *search, struct slice stem, uint8_t next)
 {
     struct text prefix = {0};
     text_append_bytes(&prefix, stem);
     text_append_bytes(&prefix, slice_of(&next, 1));
-    struct s3_listing listing = {.prefix = slice_of(prefix.data, prefix.length),
-                                 .wants_versions = true};
-    struct import_history *open = NULL;
-    enum import_result result = IMPORT_OK;
-    while (result == IMPORT_OK && !listing.is_done && !import_is_stopped(search->worker->bucket)) {
-        result = import_gaps_list(search->worker, &listing);
-        if (result == IMPORT_OK)
-            queue(search, import_histories_add(&open, &listing), listing.prefix, false);
-    }
-    import_histories_free(open);
-    s3_listing_release(&listing);
+    search->prefix = slice_of(prefix.data, prefix.length);
+    enum import_result result =
+        import_gaps_walk(search->worker, search->prefix, true, queue_if_below, search);
     text_release(&prefix);
     return result;
 }
@@ -116,7 +108,10 @@ static enum import_result search_stem(struct search *search, struct slice stem, 
     if (result == IMPORT_OK && has_all) {
         find_next_bytes(search->worker, &page, follows);
         page.is_done = true;
-        queue(search, import_histories_add(&open, &page), stem, true);
+        struct import_history *history =
+            import_histories_pick(import_histories_add(&open, &page), stem);
+        if (history != NULL)
+            queue(search, history);
     } else if (result == IMPORT_OK) {
         result = check_absent(search->worker, stem);
     }
@@ -144,7 +139,9 @@ static enum import_result search_stems(struct search *search, const struct s3_li
     return result;
 }
 
-enum import_result import_gaps_list(struct import_worker *worker, struct s3_listing *listing)
+/* Like import_source_list(). If the source may skip keys after this page, it imports those before
+ * it returns, so a partial history in the page does no harm. */
+static enum import_result list_page(struct import_worker *worker, struct s3_listing *listing)
 {
     struct search search = {.worker = worker};
     struct text previous = {0};
@@ -156,6 +153,26 @@ enum import_result import_gaps_list(struct import_worker *worker, struct s3_list
     if (search.has_queued)
         pool_drain(&worker->bucket->pool);
     text_release(&previous);
+    return result;
+}
+
+enum import_result import_gaps_walk(struct import_worker *worker, struct slice prefix,
+                                    bool wants_versions, import_visit visit, void *context)
+{
+    struct s3_listing listing = {.prefix = prefix, .wants_versions = wants_versions};
+    struct import_history *open = NULL;
+    enum import_result result = IMPORT_OK;
+    while (result == IMPORT_OK && !listing.is_done && !import_is_stopped(worker->bucket)) {
+        result = list_page(worker, &listing);
+        struct import_history *list =
+            result == IMPORT_OK ? import_histories_add(&open, &listing) : NULL;
+        while (list != NULL && result == IMPORT_OK)
+            result = visit(context, import_histories_take(&list));
+        import_histories_free(list);
+        pool_pump(&worker->bucket->pool);
+    }
+    import_histories_free(open);
+    s3_listing_release(&listing);
     return result;
 }
 

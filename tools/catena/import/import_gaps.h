@@ -1,4 +1,5 @@
-/* Finds the versions that SeaweedFS omits from a paged ListObjectVersions.
+/* Walks through the keys of the source, and finds the versions that SeaweedFS omits from a paged
+ * ListObjectVersions.
  *
  * It fills a page in the order of its directories, but starts the next one after the page's
  * greatest key. So it skips keys that are smaller, yet come later in a directory: after "a/1" these
@@ -9,8 +10,12 @@
 
 #include "tools/catena/import/import.h"
 
-/* Like import_source_list(). If the source may skip keys after this page, it imports those before
- * it returns, so a partial history in the page does no harm. */
-enum import_result import_gaps_list(struct import_worker *worker, struct s3_listing *listing);
+/* Takes the history. A failure ends the walk, and is its result. */
+typedef enum import_result (*import_visit)(void *context, struct import_history *history);
+
+/* Visits each key that the source lists for the prefix, unless the import stops. The keys that a
+ * listing of versions skips are imported without a visit. Main thread. */
+enum import_result import_gaps_walk(struct import_worker *worker, struct slice prefix,
+                                    bool wants_versions, import_visit visit, void *context);
 
 #endif

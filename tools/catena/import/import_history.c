@@ -38,6 +38,24 @@ void import_histories_free(struct import_history *list)
     }
 }
 
+struct import_history *import_histories_take(struct import_history **list)
+{
+    struct import_history *first = *list;
+    *list = first->next;
+    first->next = NULL;
+    return first;
+}
+
+struct import_history *import_histories_pick(struct import_history *list, struct slice key)
+{
+    struct import_history **at = &list;
+    while (*at != NULL && !slice_equal(import_history_key(*at), key))
+        at = &(*at)->next;
+    struct import_history *found = *at != NULL ? import_histories_take(at) : NULL;
+    import_histories_free(list);
+    return found;
+}
+
 struct listed {
     const struct s3_entry *entry;
     struct slice key;
@@ -135,15 +153,13 @@ static void place_null_version(struct import_history *history)
 /* Moves the first history of *from to *end, oldest version first. Returns the new end. */
 static struct import_history **complete(struct import_history **from, struct import_history **end)
 {
-    struct import_history *history = *from;
+    struct import_history *history = import_histories_take(from);
     for (size_t i = 0; i < history->count / 2; i++) {
         struct import_version newer = history->versions[i];
         history->versions[i] = history->versions[history->count - 1 - i];
         history->versions[history->count - 1 - i] = newer;
     }
     place_null_version(history);
-    *from = history->next;
-    history->next = NULL;
     *end = history;
     return &history->next;
 }

@@ -30,6 +30,10 @@ struct import_history *import_history_new(struct slice key);
 struct slice import_history_key(const struct import_history *history);
 /* Frees the whole list. */
 void import_histories_free(struct import_history *list);
+/* Unlinks the first history of a list that has one. */
+struct import_history *import_histories_take(struct import_history **list);
+/* Frees the list, but for the first history of that key, which it returns; NULL: it has none. */
+struct import_history *import_histories_pick(struct import_history *list, struct slice key);
 
 /* Adds a page. *open is NULL at first, and keeps the keys that the next page may continue. Returns
  * the list of histories that are now complete. */

@@ -17,8 +17,9 @@ void import_source_id(const char *prefix, const struct import_version *version, 
     text_append(out, " %s", digest);
 }
 
-bool import_source_id_is_ours(const char *prefix, const char *source_id)
+bool import_copy_is_ours(const char *prefix, const struct catena_version_item *copy)
 {
+    const char *source_id = catena_version_source_id(copy);
     return source_id != NULL && gw_starts_with(source_id, prefix) &&
            strlen(source_id) > strlen(prefix) + IMPORT_DIGEST_SIZE;
 }
@@ -59,7 +60,7 @@ struct import_plan import_plan_make(const char *prefix, const struct import_hist
         struct history_version *copy = &plan.target.versions[i];
         const char *id = catena_version_source_id(&copies->items[i]);
         copy->item = &copies->items[i];
-        if (import_source_id_is_ours(prefix, id)) {
+        if (import_copy_is_ours(prefix, copy->item)) {
             copy->sender = SOURCE_SITE;
             copy->name = slice_of(id, (size_t)(import_copy_digest(copy->item) - id));
         }

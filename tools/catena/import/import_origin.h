@@ -25,8 +25,8 @@ struct import_plan {
 
 void import_source_id(const char *prefix, const struct import_version *version, const char *digest,
                       struct text *out);
-/* Whether it was imported from the source with that prefix. source_id may be NULL. */
-bool import_source_id_is_ours(const char *prefix, const char *source_id);
+/* Whether it was imported from the source with that prefix. */
+bool import_copy_is_ours(const char *prefix, const struct catena_version_item *copy);
 /* These two need a copy that is ours. The caller frees the version id. */
 char *import_copy_source_version(const char *prefix, const struct catena_version_item *copy);
 const char *import_copy_digest(const struct catena_version_item *copy);

@@ -8,12 +8,6 @@
 #include "tools/gateway/s3/object_lock.h"
 #include "tools/shared/s3_xml.h"
 
-static bool contains(struct slice document, const char *text)
-{
-    return document.length > 0 &&
-           memmem(document.data, document.length, text, strlen(text)) != NULL;
-}
-
 static bool copies_settings(const struct import_bucket *bucket)
 {
     return bucket->import->copies_settings && bucket->below.length == 0;
@@ -39,15 +33,15 @@ static enum import_result read_versioning(struct import_worker *worker)
     if (result == IMPORT_REFUSED)
         text_append(&worker->why, " (GetBucketVersioning)");
     if (document.length > 0 &&
-        (!s3_xml_take(&document, &root) || !contains(root.name, "Versioning")))
+        (!s3_xml_take(&document, &root) || !s3_xml_contains(root.name, "Versioning")))
         return import_fail(worker, IMPORT_STOP,
                            "the source's answer is not an S3 response; check --endpoint");
-    if (contains(root.content, "<Status>Enabled<"))
+    if (s3_xml_contains(root.content, "<Status>Enabled<"))
         worker->bucket->versioning = CATENA_VERSIONING_ON;
-    else if (contains(root.content, "<Status>Suspended<"))
+    else if (s3_xml_contains(root.content, "<Status>Suspended<"))
         worker->bucket->versioning = CATENA_VERSIONING_SUSPENDED;
-    if (copies_settings(worker->bucket) &&
-        (contains(root.content, "<MfaDelete>Enabled<") || contains(root.content, "<Exclude")))
+    if (copies_settings(worker->bucket) && (s3_xml_contains(root.content, "<MfaDelete>Enabled<") ||
+                                            s3_xml_contains(root.content, "<Exclude")))
         import_remark(worker, IMPORT_PROBLEM, NULL,
                       "versioning: MFA delete and excluded prefixes are not imported");
     return result;
@@ -59,7 +53,7 @@ static enum import_result read_object_lock(struct import_worker *worker)
     struct slice document;
     const char *detail = NULL;
     enum import_result result = import_source_document(worker, "object-lock", NULL, &document);
-    if (!contains(document, "<ObjectLockEnabled>Enabled<") ||
+    if (!s3_xml_contains(document, "<ObjectLockEnabled>Enabled<") ||
         gw_object_lock_from_xml(document, lock, &detail) == S3_OK)
         return result;
     *lock = (struct catena_object_lock){.is_on = true};
@@ -72,7 +66,7 @@ static enum import_result read_encryption(struct import_worker *worker)
     struct slice document;
     if (import_source_document(worker, "encryption", NULL, &document) == IMPORT_STOP)
         return IMPORT_STOP;
-    bool has_default = contains(document, "<SSEAlgorithm>");
+    bool has_default = s3_xml_contains(document, "<SSEAlgorithm>");
     if (import_source_document(worker, "policy", NULL, &document) == IMPORT_STOP)
         return IMPORT_STOP;
     worker->bucket->source_asks_encryption = has_default || import_policy_asks_encryption(document);
@@ -94,7 +88,7 @@ static enum import_result decide_on_acls(struct import_worker *worker)
     bool has_none = server != NULL &&
                     (strcmp(server, "MinIO") == 0 || (strcmp(server, "Catena") == 0 &&
                                                       result == IMPORT_OK && document.length == 0));
-    worker->bucket->reads_acls = !has_none && !contains(document, ">BucketOwnerEnforced<");
+    worker->bucket->reads_acls = !has_none && !s3_xml_contains(document, ">BucketOwnerEnforced<");
     return IMPORT_OK;
 }
 
@@ -106,7 +100,7 @@ static enum import_result inspect_target(struct import_worker *worker)
         gw_bucket_config_fetch(import_client(worker), bucket->name, &config);
     bucket->exists = status == CATENA_OK;
     if (bucket->exists &&
-        contains(gw_bucket_config_section(config, GW_SECTION_LIFECYCLE), "<Status>Enabled<"))
+        s3_xml_contains(gw_bucket_config_section(config, GW_SECTION_LIFECYCLE), "<Status>Enabled<"))
         import_remark(worker, IMPORT_NOTE, NULL,
                       "the target has enabled lifecycle rules; imported versions keep their age, "
                       "so they may expire immediately");

@@ -8,11 +8,6 @@
 
 enum { ATTEMPTS_MAX = 4 }; /* for answers that arrive incomplete */
 
-struct slice import_source_body(const struct import_worker *worker)
-{
-    return slice_of(text_cstr(&worker->s3.answer.body), worker->s3.answer.body.length);
-}
-
 static bool is_success(const struct import_worker *worker, enum http_outcome outcome)
 {
     return outcome == HTTP_ANSWERED && worker->s3.answer.status / 100 == 2;
@@ -69,7 +64,7 @@ enum import_result import_source_list(struct import_worker *worker, struct s3_li
         text_release(&query);
         if (!is_success(worker, outcome))
             return explain(worker, outcome, IMPORT_STOP);
-        problem = s3_listing_parse(listing, import_source_body(worker));
+        problem = s3_listing_parse(listing, s3_body(&worker->s3));
         if (problem == NULL)
             return IMPORT_OK;
     }
@@ -116,8 +111,8 @@ enum import_result import_source_document(struct import_worker *worker, const ch
     *ret_document = slice_of("", 0);
     if (is_success(worker, outcome)) {
         /* A server that does not know the sub-resource may answer with a listing. */
-        if (!s3_xml_root_is(import_source_body(worker), "ListBucketResult"))
-            *ret_document = import_source_body(worker);
+        if (!s3_xml_root_is(s3_body(&worker->s3), "ListBucketResult"))
+            *ret_document = s3_body(&worker->s3);
         return IMPORT_OK;
     }
     if (version_id != NULL && is_missing(worker))

@@ -5,8 +5,6 @@
 #include "tools/catena/import/import.h"
 #include "tools/gateway/s3/multipart.h"
 
-/* The body of the worker's last answer. */
-struct slice import_source_body(const struct import_worker *worker);
 /* Checks that the bucket can be listed. */
 enum import_result import_source_probe(struct import_worker *worker);
 /* Reads the next page. */

@@ -219,8 +219,7 @@ static bool has_expiring_rule(struct slice document, const struct name *name)
         return false;
     while (s3_xml_take(&rules, &rule)) {
         if (s3_xml_child(rule.content, "NoncurrentVersionExpiration", &content) &&
-            s3_xml_child(rule.content, "Status", &content) &&
-            slice_equal(content, slice_of_text("Enabled")) && covers_keys(rule.content, name))
+            s3_xml_child_is(rule.content, "Status", "Enabled") && covers_keys(rule.content, name))
             return true;
     }
     return false;

@@ -108,8 +108,7 @@ void mirror_headers_add_md5(struct mirror_headers *headers, const uint8_t *md5)
     char digits[MD5_DIGITS + 1];
     if (headers->user_bytes + 1 + MD5_DIGITS > GW_USER_META_BYTES_MAX)
         return;
-    for (size_t i = 0; i < MD5_BYTES; i++)
-        (void)text_format(digits + 2 * i, 3, "%02x", md5[i]);
+    gw_hex_encode(md5, MD5_BYTES, digits);
     struct attribute *stamp = &headers->texts.items[headers->count - 1];
     free(stamp->value);
     stamp->value = cli_format("%s:%s", headers->stamp, digits);

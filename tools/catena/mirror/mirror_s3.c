@@ -329,8 +329,7 @@ static struct mirror_result list(void *context, struct mirror_page *page)
     text_release(&query);
     if (result.outcome != MIRROR_DONE)
         return result;
-    const struct text *body = &link->s3.answer.body;
-    const char *problem = s3_listing_parse(listing, slice_of(body->data, body->length));
+    const char *problem = s3_listing_parse(listing, s3_body(&link->s3));
     if (problem != NULL)
         return (struct mirror_result){MIRROR_LATER, CLI_FAILED,
                                       cli_format("the target: %s", problem)};
@@ -354,11 +353,10 @@ static uint64_t identify(void *context)
     uint64_t identity = 0;
     s3_init(&s3, &server->service, NULL);
     if (s3_call(&s3, &(struct s3_request){.method = "GET"}) == HTTP_ANSWERED &&
-        s3_xml_child(slice_of_text(text_cstr(&s3.answer.body)), "ListAllMyBucketsResult", &field))
+        s3_xml_child(s3_body(&s3), "ListAllMyBucketsResult", &field))
         (void)s3_xml_child(field, "Buckets", &rest);
     while (rest.length > 0 && s3_xml_take(&rest, &bucket))
-        if (s3_xml_child(bucket.content, "Name", &field) &&
-            slice_equal(field, slice_of_text(server->s3.bucket)) &&
+        if (s3_xml_child_is(bucket.content, "Name", server->s3.bucket) &&
             s3_xml_child(bucket.content, "CreationDate", &field))
             identity = checksum_bytes(field);
     s3_release(&s3);
