@@ -81,22 +81,29 @@ static bool goes_on(void *context, const void *bytes, size_t length)
     return !interrupt_seen();
 }
 
+enum catena_status across_store(struct catena_client *client, struct catena_stage_source *source,
+                                const struct catena_key *target, const struct catena_op_options *op,
+                                struct catena_info *ret_info)
+{
+    struct catena_put_stream *stream = NULL;
+    source->progress = goes_on;
+    enum catena_status status = catena_stage(client, source, target, op, &stream);
+    return status == CATENA_OK ? catena_put_stream_commit(stream, ret_info) : status;
+}
+
 static bool store(struct passage *passage, struct catena_stage_source *source)
 {
     const struct name *to = passage->to;
     const struct catena_info *info = source->info;
     const struct catena_key target = {to->bucket, to->key, to->key_length};
     struct catena_op_options op = options_for(passage, to, passage->condition);
-    struct catena_put_stream *stream = NULL;
     uint8_t meta[GW_META_BYTES_MAX];
     if (cli_value(passage->cli, "preserve") != NULL &&
         preserve_copy(to->key, info, meta, &op.meta_length))
         op.meta = meta;
-    source->progress = goes_on;
     source->joins_parts = info->part_count == 0; /* its ETag may name parts that it lacks */
-    enum catena_status status = catena_stage(passage->cli->client, source, &target, &op, &stream);
-    if (status == CATENA_OK)
-        status = catena_put_stream_commit(stream, &passage->info);
+    enum catena_status status =
+        across_store(passage->cli->client, source, &target, &op, &passage->info);
     passage->info.size = info->size;
     return !(source->has_failed ? fails(passage, status, "fetch", passage->from)
                                 : fails(passage, status, "store", to));

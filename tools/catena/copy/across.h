@@ -21,4 +21,10 @@ enum cli_exit across_tree_within(struct copy *copy, const struct name *from, con
 /* Stores the value of that version once more, as the newest one. Connects. */
 enum cli_exit across_restore(struct cli *cli, const struct name *name, struct catena_version id);
 
+/* Stages and commits the open value of `source`, unless Ctrl-C ends that. Prints nothing. Any
+ * thread. */
+enum catena_status across_store(struct catena_client *client, struct catena_stage_source *source,
+                                const struct catena_key *target, const struct catena_op_options *op,
+                                struct catena_info *ret_info);
+
 #endif

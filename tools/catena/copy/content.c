@@ -11,7 +11,7 @@
 #include "base/sealed.h"
 #include "tools/shared/sealed_meta.h"
 
-enum { PIECE_BYTES = 65536, STREAM_PIECE_BYTES = 1048576, MD5_DIGITS = 2 * CONTENT_MD5_BYTES };
+enum { PIECE_BYTES = 65536, MD5_DIGITS = 2 * CONTENT_MD5_BYTES };
 
 static int digit_of(uint8_t c)
 {
@@ -119,27 +119,45 @@ static bool md5_of_range(int fd, uint64_t offset, uint64_t length, uint8_t *ret_
 
 /* ---- objects in parts ---- */
 
+enum catena_status content_read_stream(const struct pool *pool, struct catena_get_stream *stream,
+                                       uint64_t size, uint64_t *ret_checksum)
+{
+    struct checksum_stream *sum = checksum_stream_new();
+    enum catena_status status = CATENA_OK;
+    for (size_t length = 1; size > 0 && length > 0 && status == CATENA_OK; size -= length) {
+        const void *bytes = NULL;
+        bool goes_on = pool != NULL ? pool_goes_on(pool) : !interrupt_seen();
+        length = 0;
+        status = goes_on ? catena_get_stream_next(stream, size, &bytes, &length) : CATENA_CANCELLED;
+        if (status == CATENA_OK && ret_checksum != NULL)
+            checksum_stream_update(sum, slice_of(bytes, length));
+    }
+    if (ret_checksum != NULL)
+        *ret_checksum = checksum_stream_value(sum);
+    checksum_stream_free(sum);
+    return status;
+}
+
+enum catena_status content_read_object(struct catena_client *client, const char *bucket,
+                                       struct slice key, struct catena_info *ret_info,
+                                       uint64_t *ret_checksum)
+{
+    struct catena_get_stream *stream = NULL;
+    enum catena_status status = catena_get_stream_open(client, bucket, key.data, key.length, 0,
+                                                       UINT64_MAX, NULL, &stream, ret_info);
+    if (status == CATENA_OK)
+        status = content_read_stream(NULL, stream, UINT64_MAX, ret_checksum);
+    catena_get_stream_close(stream);
+    return status;
+}
+
 /* Reads the object. False also if its size is no longer that of the listing. */
 static bool read_checksum(const struct content_object *object, uint64_t *ret_checksum)
 {
-    struct catena_get_stream *stream = NULL;
     struct catena_info info = {0};
-    struct checksum_stream *sum = checksum_stream_new();
-    const void *bytes = NULL;
-    size_t length = 1;
-    bool is_good =
-        catena_get_stream_open(object->client, object->bucket, object->key, strlen(object->key), 0,
-                               UINT64_MAX, NULL, &stream, &info) == CATENA_OK &&
-        info.size == object->content->size;
-    while (is_good && length > 0) {
-        is_good = !interrupt_seen() &&
-                  catena_get_stream_next(stream, STREAM_PIECE_BYTES, &bytes, &length) == CATENA_OK;
-        if (is_good)
-            checksum_stream_update(sum, slice_of(bytes, length));
-    }
-    *ret_checksum = checksum_stream_value(sum);
-    checksum_stream_free(sum);
-    catena_get_stream_close(stream);
+    bool is_good = content_read_object(object->client, object->bucket, slice_of_text(object->key),
+                                       &info, ret_checksum) == CATENA_OK &&
+                   info.size == object->content->size;
     catena_info_release(&info);
     return is_good;
 }

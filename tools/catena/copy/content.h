@@ -12,7 +12,7 @@
 #define CATENA_TOOLS_CATENA_CONTENT_H
 
 #include "base/slice.h"
-#include "tools/catena/common/cli.h"
+#include "tools/catena/common/pool.h"
 
 enum { CONTENT_MD5_BYTES = 16 };
 
@@ -50,5 +50,13 @@ bool content_is_in_object(const struct content_object *a, const struct content_o
 
 /* The checksum of [offset, offset + length) of a file. False: not all of it could be read. */
 bool content_checksum(int fd, uint64_t offset, uint64_t length, uint64_t *ret_checksum);
+/* Reads the next `size` bytes of a stream, or up to its end. CATENA_CANCELLED after Ctrl-C, or a
+ * stop of the pool. pool and ret_checksum may be NULL. */
+enum catena_status content_read_stream(const struct pool *pool, struct catena_get_stream *stream,
+                                       uint64_t size, uint64_t *ret_checksum);
+/* The same for the whole of an object. ret_info may be NULL; release it in every case. */
+enum catena_status content_read_object(struct catena_client *client, const char *bucket,
+                                       struct slice key, struct catena_info *ret_info,
+                                       uint64_t *ret_checksum);
 
 #endif

@@ -8,6 +8,7 @@
 #include "tools/catena/common/local.h"
 #include "tools/catena/common/plaintext.h"
 #include "tools/catena/common/preview.h"
+#include "tools/catena/common/versions.h"
 #include "tools/catena/common/walk.h"
 #include "tools/shared/json.h"
 
@@ -159,8 +160,7 @@ static bool condition_holds(const struct catena_op_options *op, const struct cat
     if (op->condition == CATENA_ALWAYS || found == NULL)
         return op->condition == CATENA_ALWAYS || op->condition == CATENA_IF_ABSENT;
     return op->condition == CATENA_IF_EXISTS ||
-           (op->condition == CATENA_IF_VERSION && found->version.epoch == op->version.epoch &&
-            found->version.lsn == op->version.lsn);
+           (op->condition == CATENA_IF_VERSION && versions_equal(found->version, op->version));
 }
 
 bool copy_only_tells_store(struct copy *copy, const struct name *name,

@@ -131,11 +131,9 @@ static bool send_small(struct copy *copy, struct upload *upload)
 static void send_stream(struct copy *copy, struct upload *upload)
 {
     struct name name = name_with_key(copy->name, upload->key);
-    struct catena_info info = {0};
     struct catena_op_options op = condition_of(copy);
     const struct transfer transfer = copy_transfer(copy, &name, upload->path);
-    copy_transferred(copy, transfer_up_file(&transfer, upload, &op, &info));
-    catena_info_release(&info);
+    copy_transferred(copy, transfer_up_file(&transfer, upload, &op, NULL));
 }
 
 static void send_upload(struct copy *copy, struct upload *upload)

@@ -135,7 +135,6 @@ void single_up_within(struct copy *copy, const char *path, const struct name *na
                       const struct catena_op_options *op, const struct keep *keep)
 {
     struct upload upload;
-    struct catena_info info = {0};
     const struct transfer transfer = copy_transfer(copy, name, shown_path(path));
     progress_clear(&copy->pool.progress);
     copy_goes_into(copy, name);
@@ -144,8 +143,7 @@ void single_up_within(struct copy *copy, const char *path, const struct name *na
         copy_failed(copy, exit, NULL);
     else if (!copy_keeps_existing(copy, name->bucket, name->key) &&
              !copy_only_tells_store(copy, name, op))
-        copy_transferred(copy, transfer_up_file(&transfer, &upload, op, &info));
-    catena_info_release(&info);
+        copy_transferred(copy, transfer_up_file(&transfer, &upload, op, NULL));
     upload_close(&upload);
 }
 

@@ -8,6 +8,7 @@
 
 #include "tools/catena/common/deletions.h"
 #include "tools/catena/common/update.h"
+#include "tools/catena/common/versions.h"
 #include "tools/catena/common/walk.h"
 #include "tools/catena/copy/local_tree.h"
 #include "tools/catena/copy/nested.h"
@@ -220,11 +221,9 @@ static int unlink_unchanged(int top, const struct sync_entry *entry)
     int why = 0;
     if (parent < 0)
         return errno;
-    if (!is_directory && fstatat(parent, name, &status, AT_SYMLINK_NOFOLLOW) == 0) {
-        struct catena_version now = version_of(&status);
-        if (now.epoch != entry->version.epoch || now.lsn != entry->version.lsn)
-            why = ENOTEMPTY;
-    }
+    if (!is_directory && fstatat(parent, name, &status, AT_SYMLINK_NOFOLLOW) == 0 &&
+        !versions_equal(version_of(&status), entry->version))
+        why = ENOTEMPTY;
     if (why == 0 && unlinkat(parent, name, is_directory ? AT_REMOVEDIR : 0) != 0)
         why = errno;
     (void)close(parent);

@@ -10,6 +10,7 @@
 
 #include "base/hash.h"
 #include "tools/catena/common/update.h"
+#include "tools/catena/common/versions.h"
 #include "tools/catena/copy/download.h"
 
 /* Before a file that has changed is read again, so that its writer can finish. */
@@ -276,7 +277,7 @@ static enum cli_exit open_sealed(const struct transfer *transfer, struct seal_ra
     enum catena_status status = open_range(transfer, stored, source, info);
     if (status != CATENA_OK)
         return status_error(transfer, status, "fetch");
-    if (info->version.epoch != version.epoch || info->version.lsn != version.lsn)
+    if (!versions_equal(info->version, version))
         return local_error(transfer,
                            cli_format("cannot fetch %s/%s: it was replaced meanwhile; try again",
                                       name->bucket, name->key));

@@ -22,7 +22,7 @@ struct transfer {
 };
 
 /* Stores what fd gives until its end; nothing is visible before all of it is there. Prints the
- * error. info is released by the caller in every case. */
+ * error. ret_info may be NULL; the caller releases it in every case. */
 enum cli_exit transfer_up(const struct transfer *transfer, int fd,
                           const struct catena_op_options *op, struct catena_info *ret_info);
 /* The same with the metadata of an upload that was described. A file that changes while it is read

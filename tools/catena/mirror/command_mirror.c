@@ -85,12 +85,12 @@ static enum cli_exit parse_options(struct cli *cli, struct mirror_plan *plan)
                          MIRROR_JOBS_MAX);
     plan->jobs = (unsigned)jobs;
     plan->is_once = cli->values[OPTION_ONCE] != NULL || cli->values[OPTION_DRY_RUN] != NULL;
-    plan->deletes = cli->values[OPTION_DELETE] != NULL;
-    plan->is_failback = cli->values[OPTION_FAILBACK] != NULL;
+    plan->rules.deletes = cli->values[OPTION_DELETE] != NULL;
+    plan->rules.is_failback = cli->values[OPTION_FAILBACK] != NULL;
     return deletions_parse(cli, &(uint64_t){0});
 }
 
-static enum cli_exit parse_rules(const struct mirror_plan *plan, struct history_rules *rules)
+static enum cli_exit parse_rules(struct mirror_plan *plan)
 {
     const struct cli *cli = plan->cli;
     const char *adopt = cli->values[OPTION_ADOPT_BEFORE];
@@ -101,7 +101,7 @@ static enum cli_exit parse_rules(const struct mirror_plan *plan, struct history_
             return cli_error(cli, CLI_USAGE, "--%s needs --versions", options[i].name);
     if (has_versions && cli->values[OPTION_SET_ASIDE] != NULL)
         return cli_error(cli, CLI_USAGE, "--set-aside and --versions exclude each other");
-    if (adopt != NULL && plan->is_failback)
+    if (adopt != NULL && plan->rules.is_failback)
         return cli_error(cli, CLI_USAGE, "--adopt-before and --failback exclude each other");
     if (adopt != NULL && (!protection_parse_date(adopt, &time) || time < 0 ||
                           (uint64_t)time > clock_wall_ms() / 1000))
@@ -109,10 +109,7 @@ static enum cli_exit parse_rules(const struct mirror_plan *plan, struct history_
             cli, CLI_USAGE,
             "--adopt-before %s: a past time in UTC is required, such as 2024-01-31T12:00:00Z",
             adopt);
-    *rules =
-        (struct history_rules){.deletes = plan->deletes,
-                               .is_failback = plan->is_failback,
-                               .adopt_before_ms = adopt != NULL ? ((uint64_t)time + 1) * 1000 : 0};
+    plan->rules.adopt_before_ms = adopt != NULL ? ((uint64_t)time + 1) * 1000 : 0;
     return CLI_OK;
 }
 
@@ -165,7 +162,7 @@ static enum cli_exit run_plan(const struct mirror_plan *plan)
     const struct sigaction ignore = {.sa_handler = SIG_IGN};
     (void)sigaction(SIGPIPE, &ignore, NULL);
     char deletes[80] = "";
-    if (plan->deletes)
+    if (plan->rules.deletes)
         (void)text_format(deletes, sizeof deletes,
                           ", with --delete, of the bucket with created_ms %" PRIu64,
                           plan->created_ms);
@@ -196,10 +193,9 @@ static enum cli_exit run(struct cli *cli)
     char *from_key = NULL;
     char *to_key = NULL;
     struct mirror_plan plan = {.cli = cli, .from = &from};
-    struct history_rules rules = {0};
     enum cli_exit exit = parse_options(cli, &plan);
     if (exit == CLI_OK)
-        exit = parse_rules(&plan, &rules);
+        exit = parse_rules(&plan);
     if (exit == CLI_OK)
         exit = parse_directory(cli, cli->operands[0], true, &from, &from_key);
     if (exit == CLI_OK && name_snapshot(&from) != NULL) {
@@ -212,7 +208,7 @@ static enum cli_exit run(struct cli *cli)
         exit = parse_directory(cli, cli->operands[1], false, &to, &to_key);
     if (exit == CLI_OK)
         exit = cli_open(cli);
-    if (exit == CLI_OK && (plan.deletes || cli->values[OPTION_VERSIONS] != NULL)) {
+    if (exit == CLI_OK && (plan.rules.deletes || cli->values[OPTION_VERSIONS] != NULL)) {
         struct mirror_result found =
             mirror_find_bucket(cli->client, from.bucket, "source", &plan.created_ms);
         if (found.why != NULL)
@@ -220,9 +216,8 @@ static enum cli_exit run(struct cli *cli)
         free(found.why);
     }
     if (exit == CLI_OK)
-        exit = cli->values[OPTION_ENDPOINT] != NULL
-                   ? mirror_s3_new(cli, &to, &plan.target)
-                   : mirror_cluster_new(cli, &from, &to, &rules, &plan.target);
+        exit = cli->values[OPTION_ENDPOINT] != NULL ? mirror_s3_new(cli, &to, &plan.target)
+                                                    : mirror_cluster_new(&plan, &to, &plan.target);
     if (exit == CLI_OK) {
         plan.target->is_dry_run = preview_is_on(cli);
         exit = run_plan(&plan);

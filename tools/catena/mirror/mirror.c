@@ -311,7 +311,7 @@ static void add_all(struct mirror *mirror, struct cursor *source, struct cursor 
         }
         /* A name with a typing error, or a cluster that was set up anew, must not empty its backup.
          */
-        if (is_first && !has_here && mirror->plan->deletes) {
+        if (is_first && !has_here && mirror->plan->rules.deletes) {
             mirror->exit = cli_error(mirror->cli, CLI_FAILED,
                                      "%s/%s is empty and the target is not: nothing is removed. If "
                                      "that is meant, empty the target by hand",
@@ -357,7 +357,7 @@ static bool compare(struct mirror *mirror)
 {
     const struct mirror_plan *plan = mirror->plan;
     bool is_resumed = mirror->watch != NULL;
-    bool can_delete = plan->deletes || plan->target->sync_versions != NULL;
+    bool can_delete = plan->rules.deletes || plan->target->sync_versions != NULL;
     if (can_delete && !succeeded(mirror, check_bucket(plan)))
         return false;
     if (mirror->watches && !is_resumed &&
@@ -367,7 +367,7 @@ static bool compare(struct mirror *mirror)
     struct cursor source = cursor_of(mirror, false);
     struct cursor target = cursor_of(mirror, true);
     source.page.after = target.page.after = slice_of(start.data, start.length);
-    target.page.is_last = !plan->deletes && !plan->is_failback;
+    target.page.is_last = !plan->rules.deletes && !plan->rules.is_failback;
     if (can_delete && !mirror->watches && name_snapshot(plan->from) == NULL)
         source.page.sums = mirror->sums = mem_calloc(MIRROR_SLOTS, sizeof *mirror->sums);
     text_init(&mirror->compared);

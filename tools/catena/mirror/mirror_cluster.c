@@ -289,11 +289,8 @@ static enum cli_exit check_buckets(const struct cluster *cluster, const char *fr
 static enum cli_exit identify_buckets(struct cluster *cluster, const char *from)
 {
     struct mirror_sites *sites = &cluster->sites;
-    struct mirror_result found =
-        mirror_find_bucket(cluster->cli->client, from, "source", &sites->source_created_ms);
-    if (found.why == NULL)
-        found = mirror_find_bucket(cluster->client, cluster->target.name->bucket, "target",
-                                   &sites->target_created_ms);
+    struct mirror_result found = mirror_find_bucket(cluster->client, cluster->target.name->bucket,
+                                                    "target", &sites->target_created_ms);
     enum cli_exit exit = found.why == NULL ? CLI_OK
                                            : cli_error(cluster->cli, found.exit,
                                                        "cannot mirror %s: %s", from, found.why);
@@ -305,11 +302,13 @@ static enum cli_exit identify_buckets(struct cluster *cluster, const char *from)
     return exit;
 }
 
-enum cli_exit mirror_cluster_new(struct cli *cli, const struct name *from, const struct name *name,
-                                 const struct history_rules *rules,
+enum cli_exit mirror_cluster_new(const struct mirror_plan *plan, const struct name *name,
                                  struct mirror_target **ret_target)
 {
-    struct mirror_sites sites = {.rules = *rules, .is_dry_run = preview_is_on(cli)};
+    struct cli *cli = plan->cli;
+    struct mirror_sites sites = {.source_created_ms = plan->created_ms,
+                                 .rules = plan->rules,
+                                 .is_dry_run = preview_is_on(cli)};
     struct catena_client *client = NULL;
     struct catena_options options = CATENA_OPTIONS_INIT;
     options.masters = cli_value(cli, "to-masters");
@@ -345,9 +344,9 @@ enum cli_exit mirror_cluster_new(struct cli *cli, const struct name *from, const
         .is_source = is_source,
         .free = cluster_free,
     };
-    enum cli_exit exit = check_buckets(cluster, from->bucket);
+    enum cli_exit exit = check_buckets(cluster, plan->from->bucket);
     if (exit == CLI_OK && cluster->target.sync_versions != NULL)
-        exit = identify_buckets(cluster, from->bucket);
+        exit = identify_buckets(cluster, plan->from->bucket);
     if (exit == CLI_OK)
         *ret_target = &cluster->target;
     else

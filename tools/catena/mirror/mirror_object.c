@@ -6,6 +6,7 @@
 #include "base/hash.h"
 #include "base/object_meta.h"
 #include "base/sealed.h"
+#include "tools/catena/copy/content.h"
 
 enum {
     DIGITS = 16,
@@ -145,24 +146,6 @@ static bool is_stamped_prefix(const struct catena_info *source, const struct cat
            memcmp(found.data + DIGITS, wanted + DIGITS, STAMP_DIGITS - DIGITS) == 0;
 }
 
-/* Reads the next `size` bytes. */
-static enum catena_status read_checksum(const struct pool *pool, struct catena_get_stream *stream,
-                                        uint64_t size, uint64_t *ret_checksum)
-{
-    struct checksum_stream *sum = checksum_stream_new();
-    enum catena_status status = CATENA_OK;
-    for (size_t length = 1; size > 0 && length > 0 && status == CATENA_OK; size -= length) {
-        const void *bytes = NULL;
-        length = 0;
-        status = pool_goes_on(pool) ? catena_get_stream_next(stream, size, &bytes, &length)
-                                    : CATENA_CANCELLED;
-        checksum_stream_update(sum, slice_of(bytes, length));
-    }
-    *ret_checksum = checksum_stream_value(sum);
-    checksum_stream_free(sum);
-    return status;
-}
-
 /* *ret_continues: the source begins with the bytes of `there`, and is open behind them.
  *
  * Before its first append an object has no append id, so then its old bytes are read and compared
@@ -188,13 +171,14 @@ static struct mirror_result open_behind(struct mirror_source *source,
             catena_get_stream_open(to->client, to->bucket, to->key.data, to->key.length, offset,
                                    there->size - offset, NULL, &copy, NULL);
         if (status == CATENA_OK)
-            status = read_checksum(source->pool, copy, there->size - offset, &expected);
+            status = content_read_stream(source->pool, copy, there->size - offset, &expected);
         result = mirror_result_of(status, "target");
         catena_get_stream_close(copy);
     }
     if (result.outcome == MIRROR_DONE)
         result = mirror_result_of(
-            read_checksum(source->pool, source->stream, there->size - offset, &found), "source");
+            content_read_stream(source->pool, source->stream, there->size - offset, &found),
+            "source");
     *ret_continues = result.outcome == MIRROR_DONE && found == expected;
     return result;
 }

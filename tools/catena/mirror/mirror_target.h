@@ -63,9 +63,19 @@ struct mirror_target {
     void (*free)(struct mirror_target *target);
 };
 
+struct mirror_plan {
+    struct cli *cli;
+    /* Its key, and that of the target's name: empty, or ends with a slash. */
+    const struct name *from;
+    struct mirror_target *target;
+    unsigned jobs;
+    struct history_rules rules;
+    uint64_t created_ms; /* of the source's bucket; only with --delete or --versions */
+    bool is_once;
+};
+
 /* From the command's options; they print the error. */
-enum cli_exit mirror_cluster_new(struct cli *cli, const struct name *from, const struct name *name,
-                                 const struct history_rules *rules,
+enum cli_exit mirror_cluster_new(const struct mirror_plan *plan, const struct name *name,
                                  struct mirror_target **ret_target);
 enum cli_exit mirror_s3_new(struct cli *cli, const struct name *name,
                             struct mirror_target **ret_target);

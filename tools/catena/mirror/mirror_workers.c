@@ -75,8 +75,8 @@ static struct mirror_result reconcile(struct mirror_workers *workers, struct mir
                                             source->key.length, NULL, &source->info);
     source->is_absent = source->is_copied = status == CATENA_NO_KEY;
     if (status == CATENA_NO_KEY)
-        return plan->deletes && problem == NULL ? plan->target->remove(link, to, source)
-                                                : mirror_plainly(MIRROR_SAME);
+        return plan->rules.deletes && problem == NULL ? plan->target->remove(link, to, source)
+                                                      : mirror_plainly(MIRROR_SAME);
     if (status != CATENA_OK)
         return mirror_result_of(status, "source");
     mirror_workers_lock(workers);
@@ -226,8 +226,8 @@ void mirror_workers_add(struct mirror_workers *workers, struct slice key,
                         struct catena_version changed, bool is_deleted)
 {
     const struct mirror_plan *plan = workers->plan;
-    bool may_hold = is_deleted && key.length > 0 && plan->deletes && !plan->target->is_dry_run &&
-                    plan->target->sync_versions == NULL;
+    bool may_hold = is_deleted && key.length > 0 && plan->rules.deletes &&
+                    !plan->target->is_dry_run && plan->target->sync_versions == NULL;
     mirror_workers_lock(workers);
     if (!may_hold || mirror_queue_has(&workers->queue, key) ||
         mirror_barrier_passes(&workers->barrier, (struct mirror_deletion){.key = key}))

@@ -7,18 +7,6 @@
 #include "tools/catena/mirror/mirror_report.h"
 #include "tools/catena/mirror/mirror_target.h"
 
-struct mirror_plan {
-    struct cli *cli;
-    const struct name
-        *from; /* its key, and that of the target's name: empty, or ends with a slash */
-    struct mirror_target *target;
-    unsigned jobs;
-    bool deletes;
-    uint64_t created_ms; /* of the source's bucket; only with --delete or --versions */
-    bool is_once;
-    bool is_failback;
-};
-
 struct mirror_workers {
     const struct mirror_plan *plan;
     struct pool pool;

@@ -2,9 +2,9 @@
 
 #include <stdlib.h>
 
-#include "base/hash.h"
 #include "base/sealed_wraps.h"
 #include "tools/catena/common/versions.h"
+#include "tools/catena/copy/content.h"
 #include "tools/shared/mount_keys.h"
 
 enum { PAGE_ITEMS = 1000 };
@@ -235,21 +235,7 @@ static enum catena_status find_checksum(struct catena_client *client, struct sli
     value->checksum = value->info.checksum;
     if (value->info.part_count == 0)
         return CATENA_OK;
-    struct catena_get_stream *stream = NULL;
-    struct checksum_stream *sum = checksum_stream_new();
-    enum catena_status status = catena_get_stream_open(client, value->bucket, key.data, key.length,
-                                                       0, UINT64_MAX, NULL, &stream, NULL);
-    for (size_t length = 1; status == CATENA_OK && length > 0;) {
-        const void *bytes = NULL;
-        status = interrupt_seen() ? CATENA_CANCELLED
-                                  : catena_get_stream_next(stream, SIZE_MAX, &bytes, &length);
-        if (status == CATENA_OK)
-            checksum_stream_update(sum, slice_of(bytes, length));
-    }
-    value->checksum = checksum_stream_value(sum);
-    checksum_stream_free(sum);
-    catena_get_stream_close(stream);
-    return status;
+    return content_read_object(client, value->bucket, key, NULL, &value->checksum);
 }
 
 enum catena_status compare_values(const struct comparison *comparison, struct slice key,

@@ -14,7 +14,8 @@
 #include "base/system/clock.h"
 #include "tools/catena/common/snapshots.h"
 #include "tools/catena/common/update.h"
-#include "tools/catena/copy/copy.h"
+#include "tools/catena/copy/across.h"
+#include "tools/catena/copy/content.h"
 #include "tools/catena/snapshot/compare.h"
 #include "tools/catena/snapshot/operations.h"
 
@@ -91,38 +92,22 @@ static struct catena_op_options options_of(const struct job *job)
     return op;
 }
 
-static bool goes_on(void *context, const void *bytes, size_t length)
-{
-    (void)context;
-    (void)bytes;
-    (void)length;
-    return !interrupt_seen();
-}
-
-static enum catena_status open_old(const struct job *job, struct catena_get_stream **ret_stream,
-                                   struct catena_info *ret_info)
-{
-    const struct comparison *comparison = &job->restore->comparison;
-    return catena_get_stream_open(comparison->client, comparison->old_bucket, job->key,
-                                  job->key_length, 0, UINT64_MAX, NULL, ret_stream, ret_info);
-}
-
 static bool copy_back(const struct job *job)
 {
     const struct snapshot_request *request = job->restore->request;
+    const struct comparison *comparison = &job->restore->comparison;
     const struct catena_key target = {request->live.bucket, job->key, job->key_length};
     const struct catena_op_options op = options_of(job);
     struct catena_info info = {0};
     struct catena_stage_source source = CATENA_STAGE_SOURCE_INIT;
     source.info = &info;
-    source.progress = goes_on;
-    struct catena_put_stream *put = NULL;
-    bool is_done = check(job, open_old(job, &source.stream, &info), "source");
-    if (is_done) {
-        enum catena_status status = catena_stage(request->cli->client, &source, &target, &op, &put);
-        is_done = check(job, status, source.has_failed ? "source" : "target") &&
-                  check(job, catena_put_stream_commit(put, NULL), "target");
-    }
+    enum catena_status status =
+        catena_get_stream_open(comparison->client, comparison->old_bucket, job->key,
+                               job->key_length, 0, UINT64_MAX, NULL, &source.stream, &info);
+    bool is_open = status == CATENA_OK;
+    if (is_open)
+        status = across_store(request->cli->client, &source, &target, &op, NULL);
+    bool is_done = check(job, status, !is_open || source.has_failed ? "source" : "target");
     catena_get_stream_close(source.stream);
     catena_info_release(&info);
     return is_done;
@@ -131,16 +116,11 @@ static bool copy_back(const struct job *job)
 /* A restore by reference reads nothing, and must not replace an object by one that is lost. */
 static bool is_readable(const struct job *job)
 {
-    struct catena_get_stream *stream = NULL;
-    enum catena_status status = open_old(job, &stream, NULL);
-    for (size_t length = 1; status == CATENA_OK && length > 0;) {
-        const void *bytes = NULL;
-        status = interrupt_seen() ? CATENA_CANCELLED
-                                  : catena_get_stream_next(stream, SIZE_MAX, &bytes, &length);
-    }
-    bool is_whole = check(job, status, "source");
-    catena_get_stream_close(stream);
-    return is_whole;
+    const struct comparison *comparison = &job->restore->comparison;
+    enum catena_status status =
+        content_read_object(comparison->client, comparison->old_bucket,
+                            slice_of(job->key, job->key_length), NULL, NULL);
+    return check(job, status, "source");
 }
 
 /* By reference if the chain can do that (R177), and otherwise as a copy. */
@@ -292,12 +272,8 @@ static void add_lost(void *context, const struct catena_key_range *range)
     for (size_t i = 0; i < restore->lost_count; i++)
         if (is_same_range(&restore->lost[i], range))
             return;
-    struct catena_key_range *lost = cli_alloc((restore->lost_count + 1) * sizeof *lost);
-    if (restore->lost_count > 0)
-        memcpy(lost, restore->lost, restore->lost_count * sizeof *lost);
-    lost[restore->lost_count++] = *range;
-    free(restore->lost);
-    restore->lost = lost;
+    restore->lost = cli_realloc(restore->lost, (restore->lost_count + 1) * sizeof *restore->lost);
+    restore->lost[restore->lost_count++] = *range;
 }
 
 /* A lost value within a path is found only when its object is read. */
