@@ -10,7 +10,8 @@
 
 enum { AGAIN_US = 200000, PAUSE_MAX_US = 9000000, MIN_BYTES_MAX = 1500, RATE_STEP = 1 << 20 };
 
-static const char *const buckets[] = {"sim", "archive", "versions", "topic", "again", RESTORED_BUCKET};
+static const char *const buckets[] = {"sim",   "archive", "versions",
+                                      "topic", "again",   RESTORED_BUCKET};
 static const char *const shapes[] = {"2+1", "2+2", "3+1", "3+2", "2+3", "4+1", "4+2", "3+3"};
 
 static void trace_answer(void *context, const struct cl_effect *done)

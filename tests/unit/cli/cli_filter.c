@@ -160,7 +160,8 @@ START_TEST(nothing_below_a_pruned_directory_is_selected)
 }
 END_TEST
 
-SUITE_MAIN("cli_filter", only_an_unintended_override_of_a_directory_is_told, pattern_matches_whole_parts_at_any_depth, rules_of_rsync_mean_the_same,
+SUITE_MAIN("cli_filter", only_an_unintended_override_of_a_directory_is_told,
+           pattern_matches_whole_parts_at_any_depth, rules_of_rsync_mean_the_same,
            rules_of_aws_mean_the_same, includes_alone_exclude_the_rest_as_in_rclone,
            braces_list_alternatives, two_stars_within_a_part_match_slashes,
            alternatives_are_bounded, bad_patterns_are_refused,
