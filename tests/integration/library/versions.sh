@@ -28,6 +28,10 @@ refused 2 'not a version id' "$catena" get --version 17 keep/a -
 "$catena" restore keep/a null >/dev/null || complain "restore"
 [ "$("$catena" get keep/a -)" = old ] || complain "the restored object is not the old one"
 refused 4 'not empty' "$catena" rb keep
+before=$(ids '')
+refused 4 'nothing of bucket keep was removed' "$catena" rb --force keep
+"$catena" rm -r keep/typo >/dev/null || complain "rm -r of nothing"
+[ "$(ids '')" = "$before" ] || complain "rb --force, or rm -r of nothing, has written delete markers"
 "$catena" rm --version "$(ids a .is_newest)" keep/a >/dev/null || complain "rm --version"
 refused 3 'no such key' "$catena" get keep/a -
 "$catena" rm --version "$(ids a .is_newest)" keep/a >/dev/null || complain "rm --version of the marker"

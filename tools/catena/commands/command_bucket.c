@@ -171,6 +171,12 @@ static enum cli_exit run_rb(struct cli *cli)
         exit = check_no_schedules(cli, name.bucket);
     if (exit == CLI_OK)
         exit = check_no_snapshots(cli, name.bucket, is_forced);
+    if (exit == CLI_OK && is_forced &&
+        preview_delete_bucket(cli, &name, true) == CATENA_BUCKET_NOT_EMPTY)
+        exit = cli_status_error(cli, CATENA_BUCKET_NOT_EMPTY,
+                                "it keeps versions; `catena rm -r --versions BUCKET` removes them "
+                                "permanently",
+                                "nothing of bucket %s was removed", name.bucket);
     if (exit == CLI_OK && is_forced) {
         uint64_t removed = 0;
         exit = remove_tree(cli, &name, &removed);

@@ -116,17 +116,17 @@ static bool remove_item(void *context, const struct catena_list_item *item)
     return failure_of(below->removal) == CATENA_OK;
 }
 
-/* The object of the key itself. */
+/* The object of the key itself. Without one, a deletion would still write a delete marker. */
 static void remove_top(struct cli *cli, const struct name *name, struct removal *removal)
 {
     struct slice key = slice_of(name->key, name->key_length);
     struct catena_op_options op = update_options(cli, name->bucket, key, NULL);
     enum catena_status status =
-        preview_is_on(cli)
-            ? catena_stat(cli->client, name->bucket, key.data, key.length, NULL, NULL)
-            : catena_delete(cli->client, name->bucket, key.data, key.length, &op, NULL);
+        catena_stat(cli->client, name->bucket, key.data, key.length, NULL, NULL);
     if (status == CATENA_OK && preview_is_on(cli))
         preview_print(cli, "remove", name->bucket, key, NULL);
+    else if (status != CATENA_NO_KEY && !cli_is_outage(status) && !preview_is_on(cli))
+        status = catena_delete(cli->client, name->bucket, key.data, key.length, &op, NULL);
     if (status == CATENA_OK)
         removal->removed++;
     else if (status != CATENA_NO_KEY)
