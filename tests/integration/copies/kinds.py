@@ -133,6 +133,7 @@ ANYWHERE = {
     "sse-c": partial(put, size=1000, headers=customer_headers()),
     "tagged": tagged,
     "public": partial(put, size=100, headers={"x-amz-acl": "public-read"}),
+    "sse-s3-public": partial(put, size=100, headers=SSE_S3 | {"x-amz-acl": "public-read"}),
     "ephemeral": ephemeral,
 }
 UNVERSIONED = {"appended": appended}

@@ -40,8 +40,8 @@ static enum cli_exit parse(struct position_file *file, const struct cli *cli, st
                          file->path);
     if (!slice_starts_with(text, head))
         return cli_error(cli, CLI_USAGE,
-                         "%s belongs to something else, which its second line names: name another "
-                         "file, or remove it",
+                         "%s belongs to something else, which its second line names, or to a "
+                         "bucket that was removed since: name another file, or remove it",
                          file->path);
     size_t length = text.length - head.length - 1;
     if (length > 0)

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "base/part_digests.h"
+#include "base/sealed.h"
 #include "tools/catena/common/preserve.h"
 #include "tools/catena/copy/content.h"
 #include "tools/shared/content_type.h"
@@ -79,16 +80,32 @@ static void guess_type(struct upload *upload)
         attributes_add(attributes, slice_of_text("content-type"), slice_of_text(type));
 }
 
+/* Ciphertext comes with all metadata of its object. But a file has no parts, and it never makes an
+ * object public. */
+static void drop_what_no_file_has(struct upload *upload)
+{
+    uint8_t room[GW_META_BYTES_MAX];
+    struct gw_record_writer writer;
+    struct slice bytes;
+    unsigned kind = 0;
+    struct slice meta = part_digests_drop(slice_of(upload->meta, upload->meta_length), room);
+    if (meta.data != room)
+        return; /* it is in a program's own form */
+    gw_records_begin(&writer, upload->meta);
+    if (meta_is_sealed(meta))
+        gw_records_seal(&writer);
+    for (size_t offset = 0; gw_records_next(meta, &offset, &kind, &bytes);)
+        if (kind != GW_RECORD_PUBLIC)
+            gw_records_put(&writer, kind, bytes, (struct slice){0});
+    upload->meta_length = writer.length;
+}
+
 /* Returns what is wrong with the attributes (free it), or NULL. */
 static char *compose(struct upload *upload)
 {
-    uint8_t room[GW_META_BYTES_MAX];
     char *problem =
         attributes_to_meta(&upload->kept.attributes, upload->meta, &upload->meta_length);
-    /* Ciphertext comes with all metadata of its object, but without the parts. */
-    struct slice meta = part_digests_drop(slice_of(upload->meta, upload->meta_length), room);
-    memmove(upload->meta, meta.data, meta.length);
-    upload->meta_length = meta.length;
+    drop_what_no_file_has(upload);
     if (problem == NULL && upload->preserves)
         upload->is_unpreserved = !preserve_write(upload->key, &upload->status,
                                                  slice_of(upload->meta, upload->meta_length), NULL,

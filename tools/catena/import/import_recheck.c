@@ -96,7 +96,7 @@ static enum import_result update_metadata(struct recheck *recheck,
     if (import_attributes_are_edited(copy))
         return import_fail(recheck->worker, IMPORT_REFUSED,
                            "its metadata or tags differ from the source's, and are kept because "
-                           "they were changed in the target");
+                           "they were changed in the target, perhaps by an earlier --recheck");
     /* A new copy has a new digest, so that later runs can still replace it. */
     if (import_copy_is_null(copy) && version_equal(copy->place, *place) &&
         !gw_protection_is_set(&protection))
