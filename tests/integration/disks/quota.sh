@@ -2,10 +2,10 @@
 # A node under a quota that statvfs does not show (a btrfs qgroup) behaves as on a full disk (D165). Needs root, a loop
 # device and btrfs; otherwise it is skipped (status 77).
 #
-#   quota.sh BIN node|values|server|snapshot OBJECT_BYTES
+#   quota.sh BIN node|values|server|snapshot OBJECT_BYTES [persistent]
 #
 # "values": the quota is on --values-dir. "server": catena server, whose master shares it. "snapshot": a snapshot shows
-# the objects that are deleted (R142).
+# the objects that are deleted (R142). "persistent": the other program also takes what the node releases.
 set -uo pipefail
 if [ "$2" = server ] && [ "${INSIDE:-}" != yes ] && unshare -n true 2>/dev/null; then # for the default ports
     INSIDE=yes exec unshare -n "$0" "$@"
@@ -13,7 +13,7 @@ fi
 # shellcheck source=tests/integration/lib/daemons.sh
 . "$(dirname "$0")/../lib/daemons.sh"
 
-kind=$2 size=$3 quota_mib=64
+kind=$2 size=$3 rival=${4:-once} quota_mib=64
 # Copies need half a headroom to spare, which a WAL of 17 MiB does not always leave of 64.
 [ "$kind" != snapshot ] || quota_mib=160
 count=$((size > 4000 ? 3000000 / size : 750)) # of a batch
@@ -119,8 +119,10 @@ fi
 
 say "another program takes the last byte; deletions work, and free space"
 rm -f "$disk/foreign"
+# Until the node has noticed that space, it says that it is full, and nothing would be filled.
+[ "$kind" = server ] || until_true 60 "that a put works once the other program's file is gone" put_batch
 fill 0
-take_all_that_is_released 2
+if [ "$rival" = persistent ]; then take_all_that_is_released 2; else take_last_byte; fi
 remove_all
 batches=0
 until_true 120 "that a put works after all was deleted" put_batch
