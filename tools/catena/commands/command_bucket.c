@@ -6,6 +6,7 @@
 #include "tools/catena/commands/remove.h"
 #include "tools/catena/commands/staying.h"
 #include "tools/catena/common/commands.h"
+#include "tools/catena/common/fence.h"
 #include "tools/catena/common/name.h"
 #include "tools/catena/common/preview.h"
 #include "tools/catena/common/update.h"
@@ -171,7 +172,9 @@ static enum cli_exit run_rb(struct cli *cli)
         exit = check_no_schedules(cli, name.bucket);
     if (exit == CLI_OK)
         exit = check_no_snapshots(cli, name.bucket, is_forced);
-    if (exit == CLI_OK && is_forced &&
+    /* A lost lock is reported first, and only a write shows it. */
+    bool is_fenced = cli_value(cli, "fence") != NULL || getenv(FENCE_VARIABLE) != NULL;
+    if (exit == CLI_OK && is_forced && !is_fenced &&
         preview_delete_bucket(cli, &name, true) == CATENA_BUCKET_NOT_EMPTY)
         exit = cli_status_error(cli, CATENA_BUCKET_NOT_EMPTY,
                                 "it keeps versions; `catena rm -r --versions BUCKET` removes them "
