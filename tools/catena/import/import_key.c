@@ -152,8 +152,8 @@ static enum import_result handle_version(struct attempt *attempt, size_t index)
     import_say(worker, line);
     attempt->has_progress = attempt->has_progress || !version->is_reported;
     version->is_reported = true;
-    bool was_read = result == IMPORT_OK && (!is_present || worker->bucket->import->rechecks);
-    return was_read ? import_attributes_check_acl(worker, version) : IMPORT_OK;
+    /* Also of a present version: the run that copied it may have been killed before its report. */
+    return result == IMPORT_OK ? import_attributes_check_acl(worker, version) : IMPORT_OK;
 }
 
 static enum import_result
