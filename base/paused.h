@@ -24,7 +24,7 @@
 #define PAUSED_S3_MESSAGE                                                                          \
     "S3 is closed, because the masters were rebuilt and policies may be missing. An operator has " \
     "to set them again, and then run `catena admin restore-confirm`."
-/* What only the masters store. Keep it in step with docs/backup.md. */
+/* What only the masters store. Keep it in step with docs/guides/backup.md. */
 #define PAUSED_NOT_ON_NODES                                                                        \
     "access keys with their policies; quotas; and of each bucket its policy, default and blocked " \
     "encryption, public access block, public access and ACL settings, lifecycle rules, snapshot "  \

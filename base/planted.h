@@ -1,5 +1,5 @@
-/* Planted bugs: rules of docs/protocol.md that a test build can break, one at a time, to show that
- * the test suites see it (tests/planted).
+/* Planted bugs: rules of docs/internals/protocol.md that a test build can break, one at a time, to
+ * show that the test suites see it (tests/planted).
  *
  * PLANTED(NAME) stands at the decisive line of a core. It is the constant `false` unless the tree
  * was configured with -DCATENA_PLANTED=ON, so a shipped binary contains none of this (tests/style

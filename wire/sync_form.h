@@ -19,7 +19,7 @@ enum wire_sync_change {
 };
 
 /* Why a resync is of its kind. RETURNED is a catch-up; all others go through every record. The
- * numbers are sent, and the names appear in logs and metrics (docs/operations.md). */
+ * numbers are sent, and the names appear in logs and metrics (docs/guides/operations.md). */
 #define WIRE_RESYNC_REASONS(X)                                                                     \
     X(LEVEL, "feature_level")                                                                      \
     X(RETURNED, "returned")                                                                        \

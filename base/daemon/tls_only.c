@@ -52,7 +52,7 @@ void tls_only_warn(const struct service *service, const char *address)
 {
     log_warning("open_to_all",
                 "address=%s text=\"%s: anyone who reaches this port can read and write everything; "
-                "see TLS in docs/security.md\"",
+                "see TLS in docs/guides/security.md\"",
                 address,
                 service->tls == NULL ? "it has no certificate"
                                      : "it also accepts plaintext connections");

@@ -8,5 +8,5 @@ check_library_exists(${ROCKSDB_LIBRARY} rocksdb_delete_file "" CATENA_HAS_ROCKSD
 if(CATENA_HAS_ROCKSDB_DELETE_FILE)
   set_source_files_properties(rocksdb/kv_tables.c PROPERTIES COMPILE_DEFINITIONS KV_HAS_DELETE_FILE)
 else()
-  message(WARNING "This RocksDB cannot delete single SST files, which matters on full disks: see docs/install.md, Platforms")
+  message(WARNING "This RocksDB cannot delete single SST files, which matters on full disks: see docs/guides/install.md, Platforms")
 endif()

@@ -173,11 +173,11 @@ static enum err move_out(struct layout *layout)
         return explain(layout, err_of_errno(errno), "find", layout->inside);
     if (!is_link(layout->inside) && rename(source, layout->outside) == 0)
         return explain(layout, file_sync_directory_of(layout->outside), "sync", layout->values_dir);
-    return REFUSE(
-        layout,
-        "the values of this node are not in --values-dir yet. While the node is stopped, "
-        "move the directory %.150s into %.150s (docs/capacity.md, \"Values on a hard disk\")",
-        source, layout->values_dir);
+    return REFUSE(layout,
+                  "the values of this node are not in --values-dir yet. While the node is stopped, "
+                  "move the directory %.150s into %.150s (docs/guides/capacity.md, \"Values on a "
+                  "hard disk\")",
+                  source, layout->values_dir);
 }
 
 /* The values directory has no label. */

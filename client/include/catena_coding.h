@@ -1,4 +1,4 @@
-/* libcatena: erasure coding of buckets (docs/erasure-coding.md). Part of catena.h.
+/* libcatena: erasure coding of buckets (docs/guides/erasure-coding.md). Part of catena.h.
  *
  * Coded objects are read and written with the ordinary calls. Those here administer coding. They
  * need feature level 9 (CATENA_UNSUPPORTED) and, with TLS, an operator's certificate. */

@@ -1,5 +1,5 @@
 /* libcatena: transactions, multi-gets and atomic renames. Part of catena.h. All of them need
- * feature level 9 (CATENA_UNSUPPORTED). docs/transactions.md is the guide. */
+ * feature level 9 (CATENA_UNSUPPORTED). docs/guides/transactions.md is the guide. */
 #ifndef CATENA_CATENA_TRANSACTION_H
 #define CATENA_CATENA_TRANSACTION_H
 

@@ -1,5 +1,5 @@
-/* --rebuild: what it does to the master's directory (docs/backup.md, "Rebuild the masters"). The
- * rest of a rebuild is a restore (restore.h).
+/* --rebuild: what it does to the master's directory (docs/guides/backup.md, "Rebuild the masters").
+ * The rest of a rebuild is a restore (restore.h).
  *
  *     DIR/rebuilt             the option has been carried out, and every start since has had it
  *     DIR/before-rebuild-N/   all that DIR held before; never removed */

@@ -1,5 +1,6 @@
-/* --restore and --rebuild: the first start of a master that replaces lost ones (docs/backup.md).
- * The decisions are those of config_master/core/restore/restore.h; this is its network. */
+/* --restore and --rebuild: the first start of a master that replaces lost ones
+ * (docs/guides/backup.md). The decisions are those of config_master/core/restore/restore.h; this is
+ * its network. */
 #ifndef CATENA_CONFIG_MASTER_IO_RESTORE_H
 #define CATENA_CONFIG_MASTER_IO_RESTORE_H
 

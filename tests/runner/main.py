@@ -153,7 +153,7 @@ def parse_arguments(arguments=None):
         prog="tests/run",
         description="Installs missing packages (tools/packages), builds, and runs the tests. Without options it runs the tests "
         "of the release build, in under 20 minutes on two cores. The last line is 'N passed, N failed, N skipped'.",
-        epilog="One test: ctest --test-dir build -R NAME --output-on-failure. More in docs/testing.md.",
+        epilog="One test: ctest --test-dir build -R NAME --output-on-failure. More in docs/internals/testing.md.",
     )
     mode = parser.add_mutually_exclusive_group()
     mode.add_argument("--quick", action="store_true", help="one build, style and unit tests")

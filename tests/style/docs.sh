@@ -8,7 +8,7 @@ complain() {
     echo "$*"
     bad=1
 }
-pages=$(ls ./*.md docs/*.md 2>/dev/null)
+pages=$(ls ./*.md docs/*.md docs/*/*.md 2>/dev/null)
 
 # cited NAME PATTERN STATED: a number that is not stated is a citation that nobody can look up.
 cited() {
@@ -17,15 +17,15 @@ cited() {
         grep -qx "$number" <<<"$3" || complain "$1 $number is cited, but docs/ does not state it"
     done
 }
-protocol=docs/protocol.md
+protocol=docs/internals/protocol.md
 cited "protocol rule" '\bR[1-9][0-9]?\b' "$(grep -oE '\*\*R[0-9]+\*\*' $protocol | tr -d '*')"
 cited "promise" '\((promise )?[SL][1-9][0-9]?(?=[,;)])' "$(grep -oE '\*\*[SL][0-9]+\*\*' $protocol | tr -d '*')"
 cited "case" '\bcases? [1-9][0-9]?\b(?!:)' "$(grep -oE '^\| [0-9]+ \|' $protocol | tr -d '| ')"
-[ ! -e docs/decisions.md ] ||
-    cited "decision" '(\(|decisions? )D[1-9][0-9]?\b' "$(grep -oE '^## D[0-9]+' docs/decisions.md | tr -d '# ')"
+[ ! -e docs/internals/decisions.md ] ||
+    cited "decision" '(\(|decisions? )D[1-9][0-9]?\b' "$(grep -oE '^## D[0-9]+' docs/internals/decisions.md | tr -d '# ')"
 
-twice=$(grep -ohE '^## D[0-9]+' docs/decisions.md 2>/dev/null | sort | uniq -d)
-[ -z "$twice" ] || complain "docs/decisions.md: two decisions have one number: $twice"
+twice=$(grep -ohE '^## D[0-9]+' docs/internals/decisions.md 2>/dev/null | sort | uniq -d)
+[ -z "$twice" ] || complain "docs/internals/decisions.md: two decisions have one number: $twice"
 unmerged=$(sources '*' | xargs -r grep -nIE '^(<<<<<<<|>>>>>>>) ')
 [ -z "$unmerged" ] || complain "$unmerged
     a merge has left both sides there"
@@ -43,6 +43,15 @@ while IFS=: read -r file link; do
         complain "$file: $target has no heading for $link"
     fi
 done < <({ ls ./*.md && sources '*.md'; } | xargs -r grep -oHE '\]\([^) ]+\)' | sed -E 's/:\]\(/:/; s/\)$//')
+
+# Messages, comments, alerts and manual pages name a page by its path from the top.
+while IFS=: read -r file link; do
+    if [ ! -e "${link%%#*}" ]; then
+        complain "$file: there is no ${link%%#*}"
+    elif [[ $link == *#* ]] && ! headings "${link%%#*}" | grep -x -- "${link#*#}" >/dev/null; then
+        complain "$file: ${link%%#*} has no heading for $link"
+    fi
+done < <(sources '*' | grep -v '^tests/style/' | xargs -r grep -oHIE 'docs/[a-z0-9/-]+\.md(#[a-z0-9_-]+)?' | sort -u)
 
 # Tables that tests write (between "begin" and "end") are as wide as they are.
 for page in $pages; do

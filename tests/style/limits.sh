@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
-# docs/limits.md says what the source says: each of its rows ends with the constant that its number is taken from.
+# docs/reference/limits.md says what the source says: each of its rows ends with the constant that its number is taken from.
 set -u
 . tests/style/sources.sh
-page=docs/limits.md
+page=docs/reference/limits.md
 [ -e "$page" ] || exit 0
 bad=0
 

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # The manual names the options that the programs have (--help), and no others: manual pages, example configurations,
-# docs/cli.md, and the defaults in docs/limits.md.
+# docs/reference/cli.md, and the defaults in docs/reference/limits.md.
 #
 #   options.sh BIN
 set -u
@@ -53,8 +53,8 @@ for program in catena-master catena-node catena-gateway catena-bench catena-chao
 
     # What an option is without being set, as the program says it.
     while read -r option default; do
-        sed -n "/^## $program\$/,/^## /p" docs/limits.md | grep -F "| \`$option\` | $default |" >/dev/null ||
-            complain "docs/limits.md: the default of $program $option is $default"
+        sed -n "/^## $program\$/,/^## /p" docs/reference/limits.md | grep -F "| \`$option\` | $default |" >/dev/null ||
+            complain "docs/reference/limits.md: the default of $program $option is $default"
     done < <("$bin/$program" --help |
         awk '/^  --/ { option = $1 } match($0, /\(default [^ ()]+\)$/) { print option, substr($0, RSTART + 9, RLENGTH - 10) }' |
         grep -vE -- '^--(ready-fd|lifecycle-day) ')
@@ -68,9 +68,9 @@ for command in $("$bin/catena" --help | awk '/^  [a-z]+ +[A-Z]/ { print $1 }'); 
     # up makes masters; elsewhere --masters says where they are.
     [ "$command" = up ] && own=$(grep -vE -- '--(certificate|timeout|json|quiet|help)$' <<<"$options") ||
         own=$(grep -vE -- "$common\$" <<<"$options")
-    section=$(awk -v start="### catena $command" '/^###? / { inside = $0 == start } inside' docs/cli.md)
-    [ -n "$section" ] || complain "docs/cli.md lacks catena $command"
-    compare "docs/cli.md, catena $command," "$options" "$section $(grep -vxF -- "$own" <<<"$options")" "$(long_options <<<"$section")"
+    section=$(awk -v start="### catena $command" '/^###? / { inside = $0 == start } inside' docs/reference/cli.md)
+    [ -n "$section" ] || complain "docs/reference/cli.md lacks catena $command"
+    compare "docs/reference/cli.md, catena $command," "$options" "$section $(grep -vxF -- "$own" <<<"$options")" "$(long_options <<<"$section")"
     section=$(awk -v start="^[.]It Cm $command( |\$)" '/^[.]It Cm |^[.]Sh/ { inside = 0 } $0 ~ start { inside = 1 } inside' docs/man/catena.1)
     [ -n "$section" ] || complain "docs/man/catena.1 lacks $command"
     section=$(mdoc_options <<<"$section")
@@ -80,7 +80,7 @@ done
 # Elsewhere: `--option`, and lines that run one of the programs. Two pages are about other programs.
 # Options of Docker, Buildah, Helm, rclone and systemctl.
 echo --build-arg --build-context --env-file --format --no-block --no-cache --platform --rm --s3-no-check-bucket --set >>"$known"
-for page in README.md $(ls docs/*.md | grep -vE 'testing|s3-clients'); do
+for page in README.md $(ls docs/*/*.md | grep -vE 'testing|s3-clients'); do
     for option in $({ grep -oE -- '`--[a-z][a-z0-9-]+' "$page" && grep -E '^ +(\$ |build/bin/)?catena(-[a-z]+)? ' "$page"; } | long_options); do
         grep -qw -- "$option" "$known" || complain "$page has $option, which no program knows"
     done

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Every rule of docs/protocol.md has a planted bug, or tests/planted/unplanted.txt says why not. Every planted bug is in the code.
+# Every rule of docs/internals/protocol.md has a planted bug, or tests/planted/unplanted.txt says why not. Every planted bug is in the code.
 # Whether a suite finds it is for tests/planted/run to show.
 set -u
 . tests/style/sources.sh
@@ -9,7 +9,7 @@ complain() {
     bad=1
 }
 excuses=tests/planted/unplanted.txt
-rules=$(grep -oE '\*\*R[0-9]+\*\*' docs/protocol.md | tr -d '*')
+rules=$(grep -oE '\*\*R[0-9]+\*\*' docs/internals/protocol.md | tr -d '*')
 planted=$(sed -nE 's/^ *X\(\w+, "([^"]*)".*/\1/p' base/planted.h | grep -owE 'R[0-9]+')
 excused=$(cut -d " " -f 1 $excuses)
 bugs=$(sed -nE 's/^ *X\((\w+), ".*/\1/p' base/planted.h)
@@ -22,7 +22,7 @@ done
 
 while read -r rule test reason; do
     case "$rule" in '#'* | '') continue ;; esac
-    grep -qx "$rule" <<<"$rules" || complain "$excuses: docs/protocol.md does not state $rule"
+    grep -qx "$rule" <<<"$rules" || complain "$excuses: docs/internals/protocol.md does not state $rule"
     ! grep -qx "$rule" <<<"$planted" || complain "$excuses: $rule has a planted bug, so remove its line"
     [[ -f $test && -n $reason ]] || complain "$excuses: $rule needs the file of its test, and a reason"
 done <$excuses

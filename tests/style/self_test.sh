@@ -21,11 +21,11 @@ plant() {
 
 fresh() {
     rm -rf "${tree:?}"/*
-    mkdir -p "$tree/tests" "$tree/docs"
+    mkdir -p "$tree/tests" "$tree"/docs/{guides,reference,internals}
     cp -r "$here/tests/style" "$tree/tests/style"
     cp "$here/.clang-format" "$tree/"
-    echo '- **R1** is stated.' >"$tree/docs/protocol.md"
-    echo '## D1 is stated' >"$tree/docs/decisions.md"
+    echo '- **R1** is stated.' >"$tree/docs/internals/protocol.md"
+    echo '## D1 is stated' >"$tree/docs/internals/decisions.md"
     touch "$tree/README.md"
 }
 
@@ -115,7 +115,7 @@ options() {
     chmod +x "$tree"/bin/*
     printf '.It Fl -%s\n' $1 >"$tree/docs/man/catena-node.1"
     printf '%s\n' '.It Cm mb Fl f' >"$tree/docs/man/catena.1"
-    printf '%s\n' '### catena mb' "$2" >"$tree/docs/cli.md"
+    printf '%s\n' '### catena mb' "$2" >"$tree/docs/reference/cli.md"
     (cd "$tree" && tests/style/options.sh bin >/dev/null 2>&1)
 }
 options id '`--force`' || { echo "options.sh refuses a manual that is right" && bad=1; }
@@ -136,12 +136,14 @@ plant docs base/a.c '/* (D99) */'
 plant docs base/a.c '/* (S99) */'
 plant docs base/a.c '/* case 99 */'
 plant docs docs/a.md '[link](nowhere.md)'
-plant docs docs/a.md '[link](protocol.md#nowhere)'
+plant docs docs/a.md '[link](internals/protocol.md#nowhere)'
+plant docs base/a.c '/* See docs/guides/nowhere.md. */'
+plant docs base/a.c '/* See docs/internals/protocol.md#nowhere. */'
 plant docs docs/a.md "$(printf 'word %.0s' {1..30})"
 plant docs docs/a.md 'A faster way was tried.'
 plant docs docs/a.md '<<<''<<<< HEAD'
-plant docs docs/decisions.md '## D1 is stated' '## D1 is stated again'
-plant limits docs/limits.md '| key | 1,024 | `BOUND_KEY_BYTES` |'
+plant docs docs/internals/decisions.md '## D1 is stated' '## D1 is stated again'
+plant limits docs/reference/limits.md '| key | 1,024 | `BOUND_KEY_BYTES` |'
 plant format base/a.c 'int  a ;'
 plant docs docs/man/a.1 '.Dd x' '.Nonsense'
 

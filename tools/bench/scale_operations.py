@@ -100,7 +100,7 @@ def raise_feature_level(cluster: Cluster) -> int:
 
 
 def upgrade(cluster: Cluster, stored: Stored, options: argparse.Namespace, note: Note) -> None:
-    """Follows docs/upgrade.md while clients read, overwrite and add objects. Then reads every object back."""
+    """Follows docs/guides/upgrade.md while clients read, overwrite and add objects. Then reads every object back."""
     cluster.programs = options.bin
     with (clients(cluster, stored, options.rate // 2) as mixed,
           cluster.load("mixed", mix="put", rate=options.rate // 2, **NEW_KEYS) as writer):

@@ -96,7 +96,7 @@ int chaos_check(int argc, char *const *argv)
     };
     const struct args_spec spec = {
         .program = "catena-chaos check",
-        .summary = "checks a history; docs/chaos.md describes the format",
+        .summary = "checks a history; docs/internals/chaos.md describes the format",
         .operands = "HISTORY",
         .footer = "Exit status: 0 all promises held, 1 one was broken, 2 there is no verdict.",
         .operands_max = 1,

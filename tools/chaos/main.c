@@ -338,7 +338,7 @@ static const char usage[] =
     "       catena-chaos list            list the faults, workloads and events\n"
     "       catena-chaos explain NAME    describe a fault and its time limits\n"
     "       catena-chaos check HISTORY [--html FILE] [--json FILE]\n"
-    "                        check a history, also another program's (docs/chaos.md)\n"
+    "                        check a history, also another program's (docs/internals/chaos.md)\n"
     "       catena-chaos s3 --endpoint URL [--hook PROGRAM --faults NAME,...]\n"
     "                        check any S3 server, under faults that you supply\n"
     "       catena-chaos load            run only the clients, on any cluster\n"

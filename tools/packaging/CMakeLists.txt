@@ -1,4 +1,4 @@
-# Debian packages of what `cmake --install` installs (tools/build-packages, docs/install.md). Files that only packages have
+# Debian packages of what `cmake --install` installs (tools/build-packages, docs/guides/install.md). Files that only packages have
 # are in components of their own kind: EXCLUDE_FROM_ALL.
 set(units catena-server.service catena-master.service catena-node.service catena-node@.service catena-gateway.service)
 

@@ -2,10 +2,10 @@
 #
 # The manual is README.md, the pages in docs/, and every page and image that they link to, directly or through other pages.
 # Links to source code are not followed. The files keep their paths from the source tree, so relative links work, and so
-# does a message that names docs/troubleshooting.md.
+# does a message that names docs/guides/troubleshooting.md.
 cmake_policy(VERSION 3.25)
 
-file(GLOB queue RELATIVE "${MANUAL_SOURCE}" "${MANUAL_SOURCE}/README.md" "${MANUAL_SOURCE}/docs/*.md")
+file(GLOB queue RELATIVE "${MANUAL_SOURCE}" "${MANUAL_SOURCE}/README.md" "${MANUAL_SOURCE}/docs/*.md" "${MANUAL_SOURCE}/docs/*/*.md")
 set(seen ${queue})
 while(queue)
   list(POP_FRONT queue path)

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Writes docs/metrics.md and docs/log-events.md from the C sources and events.txt.
+"""Writes docs/reference/metrics.md and docs/reference/log-events.md from the C sources and events.txt.
 
     tools/reference/generate.py            update both pages
     tools/reference/generate.py --check    change nothing; fail if a page is out of date
@@ -22,7 +22,7 @@ END = "<!-- Generated: end -->"
 STRING = r'"(?:\\.|[^"\\\n])*"'
 METRIC_TYPES = ("counter", "gauge", "histogram")
 
-# Title of each section of docs/metrics.md, by the start of a metric's name. The first match counts.
+# Title of each section of docs/reference/metrics.md, by the start of a metric's name. The first match counts.
 METRIC_SECTIONS = {
     "catena_cluster_": "Cluster (exported by the leader only)",
     "catena_master_": "catena-master",
@@ -63,7 +63,7 @@ INDIRECT_LOGGERS = {
 METRICS_HEAD = """# Metrics
 
 Every metric that the servers export at `/metrics` on their admin ports. The description is the metric's HELP line.
-[monitoring.md](monitoring.md#what-to-watch) says which ones to watch, and how to set up Prometheus.
+[monitoring.md](../guides/monitoring.md#what-to-watch) says which ones to watch, and how to set up Prometheus.
 
 Counters start at zero when a process starts. A histogram is exported as `NAME_bucket` (with the label `le`),
 `NAME_sum` and `NAME_count`. A metric is absent while it does not apply, for example while a server is starting or
@@ -77,13 +77,13 @@ Every event that the programs log. A log line has the time, the level, the event
     time=2026-01-31T12:00:00.123Z level=info event=peer_up node=3
 
 Event names are stable, so you can search for them and alert on them. The wording of the field `text` may change.
-[monitoring.md](monitoring.md#logs) says where the logs are; [troubleshooting.md](troubleshooting.md) has the remedies.
+[monitoring.md](../guides/monitoring.md#logs) says where the logs are; [troubleshooting.md](../guides/troubleshooting.md) has the remedies.
 """
 
 ALARMS_HEAD = """## Chain alarms
 
 The text of a node's `chain_alarm` event has the form `chain 3 epoch 7: NAME: details`. The alarms of `catena status`
-are described in [monitoring.md](monitoring.md#alarms-and-notices).
+are described in [monitoring.md](../guides/monitoring.md#alarms-and-notices).
 """
 
 
@@ -291,8 +291,8 @@ def main() -> int:
     sources = read_sources(options.root)
     problems: list[str] = []
     pages = {
-        "docs/metrics.md": metrics_page(sources, problems),
-        "docs/log-events.md": events_page(sources, read_descriptions(options.root), problems),
+        "docs/reference/metrics.md": metrics_page(sources, problems),
+        "docs/reference/log-events.md": events_page(sources, read_descriptions(options.root), problems),
     }
     for name, text in pages.items():
         path = options.root / name

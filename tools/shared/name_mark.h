@@ -1,4 +1,4 @@
-/* The prefixes that may stand before BUCKET/KEY on a command line (docs/cli.md). Pure. */
+/* The prefixes that may stand before BUCKET/KEY on a command line (docs/reference/cli.md). Pure. */
 #ifndef CATENA_TOOLS_SHARED_NAME_MARK_H
 #define CATENA_TOOLS_SHARED_NAME_MARK_H
 

@@ -3,7 +3,7 @@
  * A frame is u32 header bytes, u32 payload bytes (both big-endian), the CBOR header, the raw
  * payload. nng's own threads do the I/O; they hand whole decoded messages to an inbox. The owner's
  * single thread drains the inbox, sends, and flushes. Many small frames leave in one write. nng's
- * sockets (REQ, SUB ...) are not used: see docs/decisions.md.
+ * sockets (REQ, SUB ...) are not used: see docs/internals/decisions.md.
  *
  * Hello: both sides send HELLO first. The transport checks the wire version and, unless one side's
  * is zero, the cluster UUID; a mismatch is answered by REFUSED with the reason and the connection

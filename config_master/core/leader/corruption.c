@@ -116,7 +116,7 @@ void cm_corruption_print(const struct cm_core *core, uint32_t chain, struct text
     else if (rotten != 0)
         text_append(text,
                     "node %u found corruption in chain %u and has the only replica: start any node "
-                    "that is down. See \"Corruption\" in docs/troubleshooting.md. ",
+                    "that is down. See \"Corruption\" in docs/guides/troubleshooting.md. ",
                     rotten, chain);
     else if (corrupt != 0)
         text_append(text, "node %u is repairing corrupt chunks of chain %u from other nodes. ",

@@ -53,7 +53,8 @@ void cm_timeline_print(const struct cm_core *core, struct text *text)
                 "The masters were ROLLED BACK to an older copy of their state: node %u has a "
                 "cluster map that they do not know. They serve and delete nothing. Stop them, and "
                 "start one with `catena-master --rebuild` (`catena server --rebuild-masters`), or "
-                "restore a current backup; see backup.md. Only if they were not rolled back and "
+                "restore a current backup; see docs/guides/backup.md. Only if they were not rolled "
+                "back and "
                 "node %u is wrong: stop that node, then run `catena admin set %s off`. ",
                 node, node, CM_ROLLBACK_SETTING);
 }

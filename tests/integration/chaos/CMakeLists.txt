@@ -1,4 +1,4 @@
-# catena-chaos: separate hosts and real faults (docs/chaos.md). Its verdicts do not depend on the machine's load.
+# catena-chaos: separate hosts and real faults (docs/internals/chaos.md). Its verdicts do not depend on the machine's load.
 integration_script(chaos_mount chaos_mount.sh 900 long ${bin})
 if(CATENA_SANITIZE)
   return()

@@ -1,6 +1,6 @@
 """catena mirror between two servers, checked through their S3 gateways.
 
-    second_site.py docs/second-site.md CASE...
+    second_site.py docs/guides/second-site.md CASE...
 
 The cases `failover` and `unversioned` run the commands of the manual."""
 

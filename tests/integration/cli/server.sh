@@ -294,7 +294,7 @@ case_discovery() {
 # The manual's example, with a generated root key and the server's own certificates.
 case_admin_api() {
     local example
-    example=$(sed -n '/^    api() {/,/^$/p' "$repository/docs/admin-api.md")
+    example=$(sed -n '/^    api() {/,/^$/p' "$repository/docs/reference/admin-api.md")
     serve d
     CATENA_ROOT_SECRET=$(sed -n 's/^secret: //p' out) must bash -ec "$example"
     must grep 'event=admin_change .*operation=CreateKey key="admin" target="app"' log

@@ -72,13 +72,13 @@ has_backup() { for i in 1 2 3; do figure "master-$i" 'catena_master_backup_times
 until_true 10 "the backup shows" has_backup
 # The tests of these commands run them; here their metrics are taken from the generated reference.
 sed -nE 's/^\| `(catena_(server|mirror)_[a-z_]+)` \| ([a-z]+) \|  \| (.*) \|$/# HELP \1 \4\n# TYPE \1 \3\n\1 0/p' \
-    "$repository/docs/metrics.md" >"$work/commands.txt"
+    "$repository/docs/reference/metrics.md" >"$work/commands.txt"
 for i in 1 2 3; do
     page "master-$i" /metrics >"$work/master-$i.txt"
     page "node-$i" /metrics >"$work/node-$i.txt"
 done
 python3 "$here/metrics_named.py" "$monitoring/alerts.yml" "$monitoring/dashboard.json" "$work"/*.txt || complain "metrics"
-python3 "$here/metrics_documented.py" "$repository/docs/metrics.md" "$work"/*.txt || complain "docs/metrics.md"
+python3 "$here/metrics_documented.py" "$repository/docs/reference/metrics.md" "$work"/*.txt || complain "docs/reference/metrics.md"
 if command -v promtool >/dev/null; then
     promtool check rules "$monitoring/alerts.yml" >"$work/promtool.log" || complain "$(cat "$work/promtool.log")"
     for file in "$work"/*.txt; do promtool check metrics <"$file" || complain "promtool on $file"; done

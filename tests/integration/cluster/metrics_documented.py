@@ -1,6 +1,6 @@
-"""Checks that docs/metrics.md describes what real servers export: names, types, labels and HELP lines.
+"""Checks that docs/reference/metrics.md describes what real servers export: names, types, labels and HELP lines.
 
-    metrics_documented.py docs/metrics.md PAGE...
+    metrics_documented.py docs/reference/metrics.md PAGE...
 
 Each PAGE is a server's answer to /metrics."""
 

@@ -1,4 +1,4 @@
-"""What an S3 client sees of a key, whether that is a sound object, and what docs/copies.md says that its copy is."""
+"""What an S3 client sees of a key, whether that is a sound object, and what docs/reference/copies.md says that its copy is."""
 
 import base64
 import hashlib
@@ -18,7 +18,7 @@ judged_checksums = {}
 
 def read_table():
     """Returns the row of each way."""
-    text = (REPOSITORY / "docs/copies.md").read_text()
+    text = (REPOSITORY / "docs/reference/copies.md").read_text()
     head, _, *lines = ([cell.strip() for cell in line.split("|")[1:-1]] for line in re.search(r"(^\|.*\n)+", text, re.M)[0].splitlines())
     assert set(head) == {"way", "parts", "time", "history", "encryption", *ABSENT}, head
     table = {way.replace("`", ""): dict(zip(head[1:], cells, strict=True)) for way, *cells in lines}

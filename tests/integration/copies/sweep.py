@@ -221,7 +221,7 @@ def check_members(world, table, every_way):
     assert table.keys() == {way.row for way in every_way}, f"rows without a way, or the reverse: {table.keys() ^ {way.row for way in every_way}}"
     commands = set(re.findall(r"^  ([a-z]+) ", world.near.must("--help"), re.M))
     unknown = commands - set(ways.NOT_COPYING) - set(re.findall(r"\w+", " ".join(table)))
-    assert "cp" in commands and not unknown, f"give {unknown} a row in docs/copies.md, or add it to NOT_COPYING"
+    assert "cp" in commands and not unknown, f"give {unknown} a row in docs/reference/copies.md, or add it to NOT_COPYING"
 
 
 def title_of(way, is_versioned):

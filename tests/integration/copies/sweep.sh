@@ -10,4 +10,4 @@ fi
 
 ports=$(for _ in $(seq 10); do free_port; done)
 CAN_MOUNT=$CAN_MOUNT /usr/bin/python3 "$here/sweep.py" "$bin" "$2" "$work" "$ports" "${@:3}" ||
-    complain "the copies and docs/copies.md differ"
+    complain "the copies and docs/reference/copies.md differ"

@@ -1,4 +1,4 @@
-"""The ways to copy. Each belongs to a row of docs/copies.md, and copies all keys of a bucket in one run."""
+"""The ways to copy. Each belongs to a row of docs/reference/copies.md, and copies all keys of a bucket in one run."""
 
 import contextlib
 import http.client

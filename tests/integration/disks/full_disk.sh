@@ -99,7 +99,7 @@ timeout 60 "$catena" put --timeout 10 "$work/small" full/at-zero >"$work/out" 2>
 say "put with no byte left: exit status $?: $(head -n 1 "$work/err")"
 for id in 1 2 3; do rm -f "$work/node-$id/ballast"; done
 for id in 1 2 3; do
-    # A node whose disk fails a write stops, as it must after a failed fsync (docs/troubleshooting.md); it starts again.
+    # A node whose disk fails a write stops, as it must after a failed fsync (docs/guides/troubleshooting.md); it starts again.
     if ! kill -0 "${pid_of[node-$id]}" 2>/dev/null; then
         say "node $id stopped: $(grep -E 'level=(error|fatal)|no space|space' "$work/node-$id.log" | tail -n 1)"
         wait "${pid_of[node-$id]}" 2>/dev/null

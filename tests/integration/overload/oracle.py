@@ -12,8 +12,8 @@ RATIO_MIN = 0.7
 RECOVERY_SECONDS_MAX = 5
 SATURATED = 0.8  # of the resource's limit
 
-# docs/capacity.md, "Memory". A master needs "little", so at most what a node does. A gateway has --memory, and on top of
-# that the memory of transactions (docs/limits.md).
+# docs/guides/capacity.md, "Memory". A master needs "little", so at most what a node does. A gateway has --memory, and on top of
+# that the memory of transactions (docs/reference/limits.md).
 MEMORY_MAX = {
     "catena-node": 512 * MIB,
     "catena-master": 512 * MIB,

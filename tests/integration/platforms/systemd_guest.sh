@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Runs inside the container of systemd.sh: sets up each unit as docs/install.md says, and uses it.
+# Runs inside the container of systemd.sh: sets up each unit as docs/guides/install.md says, and uses it.
 #
 #   systemd_guest.sh yes|no         whether the file system supports direct reads
 set -Eeuo pipefail

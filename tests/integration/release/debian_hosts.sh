@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# The Debian packages on three bare hosts: installed as docs/install.md says, configured from their examples, and run as
+# The Debian packages on three bare hosts: installed as docs/guides/install.md says, configured from their examples, and run as
 # their units say. The cluster takes TLS only; files go in and out, through S3 too, and docs/example.c is built there.
 #
 #   debian_hosts.sh SOURCE [ROOT [PACKAGES]]

@@ -48,15 +48,15 @@ echo '#include <catena.h>
 int main(void) { return 0; }' >"$work/alone.cc"
 clang++ $flags -c "$work/alone.cc" -o "$work/alone.o" || complain "catena.h is no C++"
 
-# Every block of C in docs/client.md compiles with the headers of the first, which is a program. The page's CMakeLists.txt
+# Every block of C in docs/reference/client.md compiles with the headers of the first, which is a program. The page's CMakeLists.txt
 # builds that from a moved tree.
 mkdir "$work/app" && cp -a "$prefix" "$work/moved"
 awk -v dir="$work/app" '/^```$/ { file = "" } file { print >file }
     /^```c$/ { file = dir "/" (blocks++ ? "block" blocks ".c" : "app.c") }
-    /^```cmake$/ { file = dir "/CMakeLists.txt" }' "$source/docs/client.md"
+    /^```cmake$/ { file = dir "/CMakeLists.txt" }' "$source/docs/reference/client.md"
 grep '^#include' "$work/app/app.c" >"$work/app/headers.h"
 cc -std=c11 -Wall -Wextra -Werror -fsyntax-only $flags -include "$work/app/headers.h" "$work"/app/*.c 2>"$work/err" ||
-    complain "docs/client.md: $(cat "$work/err")"
+    complain "docs/reference/client.md: $(cat "$work/err")"
 cat >>"$work/app/CMakeLists.txt" <<'CMAKE'
 find_package(Catena 0.1 REQUIRED COMPONENTS static) # as projects for the first release ask
 add_executable(app_static app.c)
@@ -78,7 +78,7 @@ export CATENA_MASTERS
 [ "$(LD_LIBRARY_PATH=$library "$work/shared" | head -1)" = world ] || complain "the example (shared) does not say world"
 [ "$("$work/static" | tail -1)" = "somebody has the lock" ] || complain "the example (static): wrong lock"
 for app in app app_static; do
-    [ "$("$work/app/build/$app")" = world ] || complain "the first program of docs/client.md ($app) does not say world"
+    [ "$("$work/app/build/$app")" = world ] || complain "the first program of docs/reference/client.md ($app) does not say world"
 done
 "$prefix/bin/catena" down --dir "$work/cluster" >/dev/null || complain "down"
 [ "$failures" -eq 0 ] && say "ok: install"

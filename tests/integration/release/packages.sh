@@ -30,7 +30,7 @@ package() {
 }
 manual() { echo "share/man/man1/$1.1.gz"; }
 package catena libnng1 bin/catena bin/catena-bench "$(manual catena)" share/bash-completion/completions/catena \
-    share/zsh/vendor-completions/_catena share/fish/vendor_completions.d/catena.fish share/doc/catena/docs/troubleshooting.md
+    share/zsh/vendor-completions/_catena share/fish/vendor_completions.d/catena.fish share/doc/catena/docs/guides/troubleshooting.md
 package libcatena0 libnng1 'lib/.*libcatena.so.0'
 package libcatena-dev 'libcatena0 (= ' include/catena.h 'lib/.*libcatena.a' 'lib/.*pkgconfig/catena.pc' \
     'lib/.*cmake/Catena/catena-config.cmake' 'lib/.*cmake/Catena/catena-config-version.cmake'
@@ -50,7 +50,7 @@ pages=$root/usr/share/doc/catena
 for name in catena-server catena-mount; do
     dpkg-deb -f "$work/debs/${name}"_*.deb Depends | grep -E '(^|, )catena(,|$)' >/dev/null || complain "$name can be installed without the manual"
 done
-for page in $(find "$root/usr" -type f ! -name '*.md' ! -name changelog.gz -exec zgrep -aohE 'docs/[a-z0-9-]+\.md' {} + | sort -u); do
+for page in $(find "$root/usr" -type f ! -name '*.md' ! -name changelog.gz -exec zgrep -aohE 'docs/[a-z0-9/-]+\.md' {} + | sort -u); do
     [ -e "$pages/$page" ] || complain "$page is named, and no package has it"
 done
 (cd "$pages" && grep -roHP --include='*.md' '\]\(\K(?!https?:)[^)# ]+\.(md|png)' .) >"$work/links" || complain "the manual has no links"

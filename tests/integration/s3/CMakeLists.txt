@@ -49,8 +49,8 @@ integration_script(sts_slow sts.sh 300 long ${bin} slow)
 integration_script(sts_iceberg sts_iceberg.sh 900 long ${bin} ${CMAKE_BINARY_DIR}/iceberg)
 
 # Real clients. The default run has two quick ones, and other tests use boto3.
-# s3_clients_all has them all, and also compares the table in docs/s3-clients.md.
-set(table ${CMAKE_SOURCE_DIR}/docs/s3-clients.md)
+# s3_clients_all has them all, and also compares the table in docs/guides/s3-clients.md.
+set(table ${CMAKE_SOURCE_DIR}/docs/guides/s3-clients.md)
 integration_script(s3_clients s3_clients.sh 600 ${bin} ${table} rclone curl)
 integration_script(s3_clients_all s3_clients.sh 900 long ${bin} ${table})
 integration_script(s3_versioned_clients s3_versioned_clients.sh 900 long ${bin})

@@ -86,7 +86,7 @@ def check_document(api):
         (name, item["method"], item["path"], sorted(schema_of(item.get("requestBody")).get("properties", [])))
         for name, item in OPERATIONS.items()
     )
-    manual = (REPOSITORY / "docs/admin-api.md").read_text()
+    manual = (REPOSITORY / "docs/reference/admin-api.md").read_text()
     for path, item in DOCUMENT["paths"].items():
         response = send(api.address, "OPTIONS", re.sub("{.*}", "1", path))
         assert response.status == 405

@@ -169,7 +169,7 @@ def expiry():
 
 
 def manual_example():
-    manual = Path(__file__).resolve().parents[3] / "docs/key-policies.md"
+    manual = Path(__file__).resolve().parents[3] / "docs/guides/key-policies.md"
     client = new_key(*json.loads(manual.read_text().split("$ cat app.json")[1].split("$")[0].replace(":data", ":manual"))["Statement"])
     tagged = new_key(rule("Allow", "GetObject"), rule("Deny", "GetObject", StringEquals={"s3:ExistingObjectTag/a": "b"}))
     fenced = new_owner(rule("Deny", "GetObject"))

@@ -13,7 +13,7 @@ is() {
 }
 head -c 100000 /dev/urandom >"$work/file"
 # known USED QUOTA...: the masters have heard that the bucket has that much, and the nodes of it. Before that more than the quota
-# may come in (docs/limits.md).
+# may come in (docs/reference/limits.md).
 known() {
     for _ in $(seq 100); do
         "$catena" admin bucket-quota small 2>&1 | grep -F -- "$1" >/dev/null && break
@@ -79,7 +79,7 @@ leader=$("$catena" status --json | jq '.masters[] | select(.is_leader).id')
 good "$catena" admin transfer-leader $((leader % 3 + 1))
 is 7 'no more objects' "$catena" put "$work/keys" small/f
 good "$catena" rm small/e
-for _ in $(seq 40); do # nodes go by what the former one said for up to 2 s (docs/limits.md)
+for _ in $(seq 40); do # nodes go by what the former one said for up to 2 s (docs/reference/limits.md)
     "$catena" put "$work/keys" small/f >"$work/out" 2>&1 && break
     sleep 0.1
 done

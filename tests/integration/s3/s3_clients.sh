@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # S3 clients as people have them, over HTTP and HTTPS against a real cluster with two gateways. What they did must be
-# what the table in docs/s3-clients.md says. Usage: s3_clients.sh BIN DOCS/S3-CLIENTS.MD [CLIENT...]
+# what the table in docs/guides/s3-clients.md says. Usage: s3_clients.sh BIN DOCS/S3-CLIENTS.MD [CLIENT...]
 #
 # With names of clients only those run, and the table is not compared. S3_TABLE=write writes it. S3_RESULTS=FILE keeps the
 # lines.

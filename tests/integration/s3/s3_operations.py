@@ -1,4 +1,4 @@
-"""A request for each operation in docs/s3-actions.md, for the tests of policies."""
+"""A request for each operation in docs/reference/s3-actions.md, for the tests of policies."""
 
 import base64
 import hashlib
@@ -9,7 +9,7 @@ import re
 
 from s3_harness import SECRET, check, expect
 
-MANUAL = pathlib.Path(__file__).parent / "../../../docs/s3-actions.md"
+MANUAL = pathlib.Path(__file__).parent / "../../../docs/reference/s3-actions.md"
 LOCKED = {"x-amz-bucket-object-lock-enabled": "true"}
 HOLD_ON, HOLD_OFF = (f"<LegalHold><Status>{status}</Status></LegalHold>".encode() for status in ("ON", "OFF"))
 RETENTION = b"<Retention><Mode>GOVERNANCE</Mode><RetainUntilDate>2099-01-01T00:00:00Z</RetainUntilDate></Retention>"

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The table of clients and operations in docs/s3-clients.md, from what s3_clients.sh saw.
+"""The table of clients and operations in docs/guides/s3-clients.md, from what s3_clients.sh saw.
 
 Usage: s3_table.py --write|--check RESULTS DOCUMENT
 
@@ -82,7 +82,7 @@ def main():
         return
     differences = compare(parse(table), seen, skipped)
     if differences:
-        sys.exit("docs/s3-clients.md is not what the tests saw (S3_TABLE=write writes it again):\n" + "\n".join(differences))
+        sys.exit("docs/guides/s3-clients.md is not what the tests saw (S3_TABLE=write writes it again):\n" + "\n".join(differences))
 
 
 if __name__ == "__main__":

@@ -31,7 +31,7 @@ from s3_atomic_harness import (
 from s3_harness import SECRET, fetch
 from s3_signer import crc32, sha256
 
-MANUAL = Path(__file__).parent / "../../../docs/s3-transactions.md"
+MANUAL = Path(__file__).parent / "../../../docs/guides/s3-transactions.md"
 
 
 class Transactions(Case):

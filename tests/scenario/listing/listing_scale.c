@@ -1,4 +1,4 @@
-/* What listings cost with 1,000 nodes. It prints the figures of docs/limits.md. */
+/* What listings cost with 1,000 nodes. It prints the figures of docs/reference/limits.md. */
 #include <stdio.h>
 
 #include "base/text.h"

@@ -1,5 +1,5 @@
 /* All masters lose their disks, and an operator restores them from a backup by the manual
- * (docs/backup.md). The backup is of any age, and is often the one that was restored before.
+ * (docs/guides/backup.md). The backup is of any age, and is often the one that was restored before.
  * Or the operator rebuilds them, with that backup as an old directory or with nothing (R154).
  * No acknowledged update of an object may be lost by that. */
 #include <string.h>

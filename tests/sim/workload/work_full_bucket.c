@@ -2,8 +2,8 @@
  * events. A client keeps trying to add one. Once that has been refused for a while, it stays
  * refused through every event.
  *
- * The exceptions are those of docs/limits.md: a node that has just started may not know the usage
- * of a chain that is down. A restore may also go back to before the quota was set. */
+ * The exceptions are those of docs/reference/limits.md: a node that has just started may not know
+ * the usage of a chain that is down. A restore may also go back to before the quota was set. */
 #include <string.h>
 
 #include "base/buf.h"

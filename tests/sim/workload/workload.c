@@ -452,7 +452,7 @@ static void begin_list(struct work *work)
 
 /* ---- writing ---- */
 
-/* The one deletion that a full disk may refuse (docs/snapshots.md). */
+/* The one deletion that a full disk may refuse (docs/guides/snapshots.md). */
 static bool would_free_nothing(const struct world *world, const struct cl_result *result)
 {
     return world->options.snapshots && strstr(result->text, "a snapshot keeps this object") != NULL;

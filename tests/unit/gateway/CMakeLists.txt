@@ -9,7 +9,7 @@ foreach(name gw_actions gw_aws_chunked gw_checksum gw_condition gw_cors gw_form 
   catena_unit_test(${name} LIBS catena_gateway_s3)
 endforeach()
 target_link_libraries(gw_actions PRIVATE catena_test_page)
-target_compile_definitions(gw_actions PRIVATE PAGE="${CMAKE_SOURCE_DIR}/docs/s3-actions.md")
+target_compile_definitions(gw_actions PRIVATE PAGE="${CMAKE_SOURCE_DIR}/docs/reference/s3-actions.md")
 foreach(name gw_decision gw_encryption_rule gw_website)
   catena_unit_test(${name} LIBS catena_gateway_s3)
 endforeach()

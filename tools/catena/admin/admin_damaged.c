@@ -208,7 +208,7 @@ static const char *advice_for(const struct catena_damaged *records, uint32_t fea
     else
         (void)snprintf(text, size,
                        "give the records up: catena admin chain-restart-from %" PRIu32 " %" PRIu32
-                       " (see \"Lost records\" in docs/troubleshooting.md)",
+                       " (see \"Lost records\" in docs/guides/troubleshooting.md)",
                        records->chain, records->nodes[0]);
     return text;
 }

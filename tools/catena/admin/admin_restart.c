@@ -258,7 +258,7 @@ static void warn_of_consequences(const struct restart *restart)
     cli_note(restart->cli,
              "other chains keep their part of the transactions in that time, so those may be half "
              "applied, and snapshots from that time are damaged: see \"After a chain restart\" in "
-             "docs/troubleshooting.md");
+             "docs/guides/troubleshooting.md");
     if (restart->cluster->features < LEVEL_FEEDS)
         cli_warn(restart->cli, "below feature level 10, watchers can miss changes now: run catena "
                                "watch --history off BUCKET for every watched bucket");
@@ -334,7 +334,7 @@ static enum cli_exit restart_chains(struct restart *restart)
         cli_note(
             cli,
             "the unreadable records are given up. Next run catena admin recover and discard, and "
-            "check buckets with versions: see \"Lost records\" in docs/troubleshooting.md");
+            "check buckets with versions: see \"Lost records\" in docs/guides/troubleshooting.md");
     if (restart->chosen_count > 0)
         warn_of_consequences(restart);
     if (cli->is_json)

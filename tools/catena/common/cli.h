@@ -13,7 +13,7 @@
 
 #include "client/include/catena.h"
 
-/* Documented in docs/cli.md and catena(1): never change a number. */
+/* Documented in docs/reference/cli.md and catena(1): never change a number. */
 enum cli_exit {
     CLI_OK = 0,
     CLI_FAILED = 1,      /* anything that has no number of its own */

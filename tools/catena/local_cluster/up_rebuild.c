@@ -1,4 +1,5 @@
-/* up --rebuild-masters: the steps of docs/backup.md, "Rebuild the masters", for a local cluster. */
+/* up --rebuild-masters: the steps of docs/guides/backup.md, "Rebuild the masters", for a local
+ * cluster. */
 #include <errno.h>
 #include <limits.h>
 #include <signal.h>

@@ -240,7 +240,7 @@ const struct cli_command command_mirror = {
         "  catena mirror --once --endpoint https://s3.example.com photos/2023 backup/photos/2023\n"
         "Without --versions, only the newest version of each object is copied, without its lock.\n"
         "A snapshot as the source, BUCKET@NAME, implies --once.\n"
-        "docs/second-site.md explains failover and failback.\n",
+        "docs/guides/second-site.md explains failover and failback.\n",
     .operands_min = 2,
     .operands_max = 2,
     .options = options,

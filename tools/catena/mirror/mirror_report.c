@@ -143,7 +143,7 @@ void mirror_report_review(const struct cli *cli, struct mirror_review *review)
         cli_warn(cli,
                  "hidden versions: %" PRIu64 ". If one was written by a transaction or rename, the "
                  "other writes of that transaction may be in effect without it. Review them as "
-                 "docs/second-site.md describes",
+                 "docs/guides/second-site.md describes",
                  review->hidden);
     while (review->count > 0)
         text_release(&review->versions[--review->count].key);

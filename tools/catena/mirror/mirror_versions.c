@@ -278,7 +278,7 @@ static struct mirror_result plan_and_copy(struct sync *sync)
     return in_version(
         mirror_refusal("it was written at the target or came from another bucket, and the "
                        "source lacks it, so the key is left alone. See --failback and "
-                       "--adopt-before in docs/second-site.md"),
+                       "--adopt-before in docs/guides/second-site.md"),
         unsent->item->id);
 }
 

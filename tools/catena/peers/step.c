@@ -84,7 +84,7 @@ static void detect_second_cluster(struct peers *peers)
     text_append(&peers->warning,
                 "this host has created a second cluster, and has stopped serving S3: %s knows it "
                 "as a member of cluster %s. Copy out any new objects, then restart it with all "
-                "hosts in --peers, on its original disks or new ones (see docs/cluster.md)",
+                "hosts in --peers, on its original disks or new ones (see docs/guides/cluster.md)",
                 other->name, uuid_format(&other->cluster, cluster));
     log_error("second_cluster", "text=%s",
               log_quote(slice_of_text(text_cstr(&peers->warning)), quoted, sizeof quoted));

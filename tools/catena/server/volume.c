@@ -117,7 +117,7 @@ static bool read_record(struct volume *volume, struct text *error)
     if (err == ERR_CORRUPT)
         return fail_because(error,
                             "%s/volume is corrupt and has no intact copy, or is from a newer "
-                            "release: repair it (see docs/server.md), or start without this "
+                            "release: repair it (see docs/guides/server.md), or start without this "
                             "directory",
                             volume->directory);
     return err == ERR_OK || err == ERR_NOT_FOUND ||
@@ -191,7 +191,7 @@ static bool check_is_empty(const char *directory, struct text *error)
     if (contains(directory, "node/identity"))
         return fail_because(error,
                             "%s holds a node but no file `volume`: run it with catena-node, or "
-                            "restore that file (see docs/server.md)",
+                            "restore that file (see docs/guides/server.md)",
                             directory);
     int count = scandir(directory, &entries, is_foreign, alphasort);
     if (count < 0)

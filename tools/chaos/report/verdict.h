@@ -57,7 +57,7 @@ bool verdict_is_good(const struct verdict *verdict);
 void report_sentence(const struct verdict *verdict, const struct faults *faults, struct text *out);
 void report_text(const struct verdict *verdict, const struct faults *faults, struct text *out);
 void report_html(const struct verdict *verdict, const struct faults *faults, struct text *out);
-/* For programs: one JSON object (docs/chaos.md). */
+/* For programs: one JSON object (docs/internals/chaos.md). */
 void report_json(const struct verdict *verdict, const struct faults *faults, struct text *out);
 
 #endif

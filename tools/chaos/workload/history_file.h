@@ -10,7 +10,7 @@
  *   {"skipped":"power-cut-all","kind":"fault","why":"it needs a library that is missing"}
  *   {"repeat":"catena-chaos run --seed 7"}
  *
- * docs/chaos.md says what everything means: others write such files too. */
+ * docs/internals/chaos.md says what everything means: others write such files too. */
 #ifndef CATENA_TOOLS_CHAOS_HISTORY_FILE_H
 #define CATENA_TOOLS_CHAOS_HISTORY_FILE_H
 

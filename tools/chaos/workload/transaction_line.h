@@ -1,4 +1,5 @@
-/* The lines of a history file that describe transactions (docs/chaos.md). For history_file.c. */
+/* The lines of a history file that describe transactions (docs/internals/chaos.md). For
+ * history_file.c. */
 #ifndef CATENA_TOOLS_CHAOS_TRANSACTION_LINE_H
 #define CATENA_TOOLS_CHAOS_TRANSACTION_LINE_H
 

@@ -1,5 +1,6 @@
 /* The command line, as scripts use it: a process for each operation, whose exit status is believed
- * as docs/cli.md says. All clients create, replace, read, list and delete the same few keys. */
+ * as docs/reference/cli.md says. All clients create, replace, read, list and delete the same few
+ * keys. */
 #include <limits.h>
 #include <string.h>
 

@@ -1,6 +1,6 @@
 /* Each client fills a bucket of its own up to its quota of objects, keeps trying for a while, and
- * empties it again. A quota may be overrun for a moment (docs/limits.md), so puts are judged only
- * after the bucket has been full, or nearly empty, for some time. */
+ * empties it again. A quota may be overrun for a moment (docs/reference/limits.md), so puts are
+ * judged only after the bucket has been full, or nearly empty, for some time. */
 #include <string.h>
 
 #include "base/features.h"

@@ -1,4 +1,4 @@
-/* The admin API (docs/admin-api.md, D101). */
+/* The admin API (docs/reference/admin-api.md, D101). */
 #ifndef CATENA_TOOLS_GATEWAY_API_API_H
 #define CATENA_TOOLS_GATEWAY_API_API_H
 

@@ -1,4 +1,4 @@
-/* The multi-get request (docs/s3-transactions.md). */
+/* The multi-get request (docs/guides/s3-transactions.md). */
 #ifndef CATENA_TOOLS_GATEWAY_ATOMIC_OP_MULTI_GET_H
 #define CATENA_TOOLS_GATEWAY_ATOMIC_OP_MULTI_GET_H
 

@@ -1,4 +1,4 @@
-/* The transaction request (docs/s3-transactions.md). */
+/* The transaction request (docs/guides/s3-transactions.md). */
 #ifndef CATENA_TOOLS_GATEWAY_ATOMIC_OP_TRANSACTION_H
 #define CATENA_TOOLS_GATEWAY_ATOMIC_OP_TRANSACTION_H
 

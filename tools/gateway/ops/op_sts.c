@@ -1,4 +1,4 @@
-/* The actions of AWS STS that Catena serves on the S3 endpoint (docs/sts.md). */
+/* The actions of AWS STS that Catena serves on the S3 endpoint (docs/guides/sts.md). */
 #include <stdlib.h>
 #include <sys/random.h>
 

@@ -1,5 +1,5 @@
 /* The document of --sts-roles: identity providers, and the roles that their users may assume.
- * docs/sts.md describes it. Pure. */
+ * docs/guides/sts.md describes it. Pure. */
 #ifndef CATENA_TOOLS_GATEWAY_STS_ROLES_H
 #define CATENA_TOOLS_GATEWAY_STS_ROLES_H
 

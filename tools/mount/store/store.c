@@ -280,7 +280,7 @@ int store_begins_with(struct store *store, struct slice key, const struct object
 /* ---- writing ---- */
 
 /* Listing the parts of an upload is the one request that takes the right to write and changes
- * nothing (docs/rights.md). */
+ * nothing (docs/reference/rights.md). */
 int store_check_writable(struct store *store, struct slice key)
 {
     struct catena_parts parts = {0};

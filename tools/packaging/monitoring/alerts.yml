@@ -1,4 +1,4 @@
-# Alerts for Prometheus over the metrics of catena-master, catena-node and catena-gateway. docs/monitoring.md,
+# Alerts for Prometheus over the metrics of catena-master, catena-node and catena-gateway. docs/guides/monitoring.md,
 # "Alerts", says what to do about each. The rules expect jobs whose names begin with "catena".
 groups:
   - name: catena

@@ -186,7 +186,7 @@ def needs_of_source(route, source):
 
 
 def needs(rule, route):
-    """The tables of docs/s3-actions.md."""
+    """The tables of docs/reference/s3-actions.md."""
     target = stored(rule, route.target) if route.target else None
     source = stored(rule, route.source)
     headers, is_rename = route.headers, route.operation == "RenameObject"

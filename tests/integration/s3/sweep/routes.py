@@ -74,7 +74,7 @@ def split(cell):
     return cell.replace(",", " ").split()
 
 
-MANUAL = re.findall(r"^\| (\w+) \| `(\w+) /(?:bucket)?(/key)?\??([^`]*)` \|([^|]*)\|([^|]*)\|$", (REPOSITORY / "docs/s3-actions.md").read_text(), re.M)
+MANUAL = re.findall(r"^\| (\w+) \| `(\w+) /(?:bucket)?(/key)?\??([^`]*)` \|([^|]*)\|([^|]*)\|$", (REPOSITORY / "docs/reference/s3-actions.md").read_text(), re.M)
 # For each operation, its actions and their counterparts for versions.
 ACTIONS = {name: list(zip(split(plain), split(of_version) or [None] * len(split(plain)), strict=True)) for name, *_, plain, of_version in MANUAL}
 ACTIONS |= {name: [(name, None)] for name in ("CreateBucket", "ListTagsForResource", "TagResource", "UntagResource")}

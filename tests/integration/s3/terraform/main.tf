@@ -1,4 +1,4 @@
-# What s3_terraform.sh applies. The provider block is the one of docs/s3-clients.md.
+# What s3_terraform.sh applies. The provider block is the one of docs/guides/s3-clients.md.
 terraform {
   required_providers {
     aws = { source = "registry.terraform.io/hashicorp/aws" }

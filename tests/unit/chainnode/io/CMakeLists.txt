@@ -18,7 +18,7 @@ catena_unit_test(test_inbound LIBS catena_cn_core catena_store catena_tls catena
                          ${CMAKE_SOURCE_DIR}/chainnode/io/keeper.c
                          ${CMAKE_SOURCE_DIR}/wire/transport/trust.c
                          ${CMAKE_SOURCE_DIR}/chainnode/io/space.c)
-target_compile_definitions(test_inbound PRIVATE PAGE="${CMAKE_SOURCE_DIR}/docs/rights.md")
+target_compile_definitions(test_inbound PRIVATE PAGE="${CMAKE_SOURCE_DIR}/docs/reference/rights.md")
 catena_unit_test(node_rights LIBS catena_tls catena_wire SOURCES ${CMAKE_SOURCE_DIR}/chainnode/io/rights.c)
 catena_unit_test(test_masters LIBS catena_daemon catena_wire
                  SOURCES ${CMAKE_SOURCE_DIR}/chainnode/io/masters.c)

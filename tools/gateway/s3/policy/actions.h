@@ -33,7 +33,8 @@ struct gw_permission {
     const char *action;       /* without "s3:"; "": no policy is asked about the request as such */
 };
 
-/* Every operation that the gateway serves; docs/s3-actions.md shows it. Ends with a name of NULL.
+/* Every operation that the gateway serves; docs/reference/s3-actions.md shows it. Ends with a name
+ * of NULL.
  */
 extern const struct gw_permission gw_permissions[];
 

@@ -1,4 +1,4 @@
-# Catena on one host (docs/containers.md). Set the variables in a file named .env in this directory.
+# Catena on one host (docs/guides/containers.md). Set the variables in a file named .env in this directory.
 services:
   catena:
     image: ${CATENA_IMAGE:-localhost/catena}

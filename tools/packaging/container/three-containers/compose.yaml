@@ -1,4 +1,4 @@
-# A cluster of three containers on one machine, to try out failover (docs/containers.md). All replicas share one disk.
+# A cluster of three containers on one machine, to try out failover (docs/guides/containers.md). All replicas share one disk.
 # Set the variables in a file named .env in this directory.
 x-server: &server
   image: ${CATENA_IMAGE:-localhost/catena}

@@ -1,4 +1,4 @@
-# One host of a cluster (docs/containers.md). Run this file on every host, with the same .env in this directory.
+# One host of a cluster (docs/guides/containers.md). Run this file on every host, with the same .env in this directory.
 services:
   catena:
     image: ${CATENA_IMAGE:-localhost/catena}

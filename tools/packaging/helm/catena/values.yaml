@@ -1,4 +1,4 @@
-# docs/containers.md explains how to install, upgrade and resize a release.
+# docs/guides/containers.md explains how to install, upgrade and resize a release.
 
 image:
   # Required. No image is published: build one and push it to your own registry.
@@ -32,7 +32,7 @@ accessKeys: []
 # one. Set this if you deploy the output of `helm template`, as Argo CD does: each run would generate new secrets.
 existingSecret: ""
 
-# Temporary credentials for OpenID Connect tokens (docs/sts.md).
+# Temporary credentials for OpenID Connect tokens (docs/guides/sts.md).
 sts:
   # With an issuer, this cluster's service accounts are the provider `kubernetes`. To find the issuer, run
   # `kubectl get --raw /.well-known/openid-configuration`. The pods then read its public keys from the API server.

@@ -1,4 +1,4 @@
-// Calls the admin API (docs/admin-api.md).
+// Calls the admin API (docs/reference/admin-api.md).
 import {encode} from './encoding.js';
 import {sendSigned} from './http.js';
 import {session} from './session.js';

@@ -3,7 +3,7 @@
 {{- $hosts := int .Values.hosts }}
 
 {{- if not .Values.image.repository }}
-{{- fail "image.repository is not set. No image is published: build one and push it to your registry (docs/containers.md)" }}
+{{- fail "image.repository is not set. No image is published: build one and push it to your registry (docs/guides/containers.md)" }}
 {{- end }}
 
 {{- if eq $hosts 2 }}
