@@ -22,9 +22,9 @@ cited "protocol rule" '\bR[1-9][0-9]?\b' "$(grep -oE '\*\*R[0-9]+\*\*' $protocol
 cited "promise" '\((promise )?[SL][1-9][0-9]?(?=[,;)])' "$(grep -oE '\*\*[SL][0-9]+\*\*' $protocol | tr -d '*')"
 cited "case" '\bcases? [1-9][0-9]?\b(?!:)' "$(grep -oE '^\| [0-9]+ \|' $protocol | tr -d '| ')"
 [ ! -e docs/internals/decisions.md ] ||
-    cited "decision" '(\(|decisions? )D[1-9][0-9]?\b' "$(grep -oE '^## D[0-9]+' docs/internals/decisions.md | tr -d '# ')"
+    cited "decision" '(\(|decisions? )D[1-9][0-9]?\b' "$(grep -oE '^### D[0-9]+' docs/internals/decisions.md | tr -d '# ')"
 
-twice=$(grep -ohE '^## D[0-9]+' docs/internals/decisions.md 2>/dev/null | sort | uniq -d)
+twice=$(grep -ohE '^### D[0-9]+' docs/internals/decisions.md 2>/dev/null | sort | uniq -d)
 [ -z "$twice" ] || complain "docs/internals/decisions.md: two decisions have one number: $twice"
 unmerged=$(sources '*' | xargs -r grep -nIE '^(<<<<<<<|>>>>>>>) ')
 [ -z "$unmerged" ] || complain "$unmerged

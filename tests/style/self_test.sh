@@ -25,7 +25,7 @@ fresh() {
     cp -r "$here/tests/style" "$tree/tests/style"
     cp "$here/.clang-format" "$tree/"
     echo '- **R1** is stated.' >"$tree/docs/internals/protocol.md"
-    echo '## D1 is stated' >"$tree/docs/internals/decisions.md"
+    echo '### D1 is stated' >"$tree/docs/internals/decisions.md"
     touch "$tree/README.md"
 }
 
@@ -142,7 +142,7 @@ plant docs base/a.c '/* See docs/internals/protocol.md#nowhere. */'
 plant docs docs/a.md "$(printf 'word %.0s' {1..30})"
 plant docs docs/a.md 'A faster way was tried.'
 plant docs docs/a.md '<<<''<<<< HEAD'
-plant docs docs/internals/decisions.md '## D1 is stated' '## D1 is stated again'
+plant docs docs/internals/decisions.md '### D1 is stated' '### D1 is stated again'
 plant limits docs/reference/limits.md '| key | 1,024 | `BOUND_KEY_BYTES` |'
 plant format base/a.c 'int  a ;'
 plant docs docs/man/a.1 '.Dd x' '.Nonsense'
