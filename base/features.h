@@ -189,6 +189,9 @@
 /* A restore takes over the value of a kept record, and kept records have marks (R177, R179). */
 #define FEATURES_TAKEOVER 10u
 
+/* The leader's status has the time by the masters' clocks, and lifecycle rules need it. */
+#define FEATURES_MASTERS_CLOCK 10u
+
 /* What this build can do. */
 #define FEATURES_KNOWN 10u
 

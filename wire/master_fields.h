@@ -260,6 +260,7 @@ enum { WIRE_RETIRED_KINDS = WIRE_RETIRED_SET_ASIDE + 1, WIRE_ORDERS_MAX = 256 };
     F(U64, change_index, 0)            /* *_CHANGES: the position to ask with next, ... */         \
     F(U64, change_stamp, 0)            /* ... whose stamp is never 0 */                            \
     F(BOOL, is_listing, 0)             /* *_CHANGES: this is a page of the whole table */          \
-    F(ARRAY, lost_fragments, lost_fragments, WIRE_LOST_FRAGMENTS_MAX) /* STATUS; by chain */
+    F(ARRAY, lost_fragments, lost_fragments, WIRE_LOST_FRAGMENTS_MAX) /* STATUS; by chain */       \
+    F(U64, clock_ms, 0) /* STATUS: a majority of the masters' clocks shows at least this */
 
 #endif

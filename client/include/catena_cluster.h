@@ -206,6 +206,9 @@ struct catena_cluster {
     uint32_t write_floor; /* replicas that a chain needs to accept writes */
     struct catena_single_disk_writes single_disk_writes;
     uint64_t *volumes; /* [node_count] equal for nodes of a host that share a disk; 0: unknown */
+    /* Since 1970: a majority of the masters' clocks shows at least this time. 0 if the leader does
+     * not answer, or runs an older release. */
+    uint64_t clock_ms;
 };
 /* During a change of leader it waits up to 2 s, or half the timeout, for the election and for the
  * nodes' reports. A node that the leader cannot vouch for by then is "suspect". */

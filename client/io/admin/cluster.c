@@ -309,6 +309,7 @@ static void take_masters(struct wait *wait, const struct call_end *end)
     cluster->features_text = keep_text(box, reply->features_text);
     cluster->tls_only = reply->tls_only;
     cluster->time_ms = reply->time_ms;
+    cluster->clock_ms = reply->clock_ms;
     cluster->notices = keep_text(box, reply->notices);
     cluster->plain_text = keep_text(box, reply->plain_text);
     cluster->stop =

@@ -72,6 +72,7 @@ void cm_op_status(struct cm_core *core, uint64_t conn, const struct wire_admin *
         cm_layout_status(core, message);
         cm_durability_status(core, message);
         reply->time_ms = core->time.running_ms;
+        reply->clock_ms = core->time.clocks.low_ms;
     }
     struct text alarms;
     text_init(&alarms);
