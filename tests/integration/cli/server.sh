@@ -59,31 +59,6 @@ check_files() {
 
 # ---- cases ----
 
-# readme_example N: the commands of the README's Nth example.
-readme_example() { awk -v n="$1" '/^    / { count += !inside; if (count == n) print } { inside = /^    / }' "$repository/README.md"; }
-
-case_readme() {
-    local commands
-    mkdir pictures
-    head -c 100000 /dev/urandom | tee cat.jpg >pictures/cat.jpg
-    echo '{}' >state.json
-    ln -s /bin/true make-thumbnails
-    launch bash -c "exec env $(readme_example 1 | sed 's| /data$| ./data|;t;d')"
-    await ready
-    commands=$(readme_example 2)
-    if ! command -v aws >/dev/null; then
-        skip_part "aws is not installed"
-        commands=$(grep -v '^ *aws ' <<<"$commands")
-    fi
-    must bash -ec "$commands"
-    must cmp cat.jpg copy.jpg
-    is 200 "$(s3 admin:a-long-secret uploads/state.json)"
-    must catena status --check
-    stop server
-    is "" "$(grep -l a-long-secret out log)"
-    refused 1 'no catena server' catena health live
-}
-
 case_bad_options() {
     refused 2 'directory is required' catena server
     refused 2 'CATENA_CHAINS.*a number' env CATENA_CHAINS=many catena server d

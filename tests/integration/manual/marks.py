@@ -12,6 +12,9 @@ import manual_blocks  # noqa: E402
 
 # Each page, and the file with its scenarios.
 PAGES = {
+    "README.md": "readme.py",
+    "docs/guides/tutorial.md": "tutorial.py",
+    "docs/guides/cluster.md": "cluster.py",
 }
 
 
@@ -34,15 +37,14 @@ class Marks(unittest.TestCase):
     maxDiff = None
 
     def test_every_block_is_accounted_for(self):
-        found = [
-            f"{page}:{problem}"
-            for page, file in PAGES.items()
-            for problem in problems((manual_blocks.REPOSITORY / page).read_text("utf-8"), (HERE / file).read_text("utf-8"))
-        ]
+        found = []
+        for page, file in PAGES.items():
+            markdown = (manual_blocks.REPOSITORY / page).read_text("utf-8")
+            found += [f"{page}:{problem}" for problem in problems(markdown, (HERE / file).read_text("utf-8"))]
         self.assertEqual(found, [])
 
     def test_an_unmarked_block_is_found_wherever_it_is(self):
-        for page in ("Text\n\n    ls\n", "# Title\n    ls\n", "```sh\nls\n```\n", "1. Step\n   - Part\n\n         ls\n"):
+        for page in ("Text\n\n    ls", "# Title\n    ls", "```sh\nls\n```", "1. Step\n   - Part\n\n         ls"):
             self.assertRegex("".join(problems(page, "")), "above this block", page)
 
     def test_text_in_a_list_is_no_block(self):

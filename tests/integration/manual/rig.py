@@ -126,6 +126,15 @@ class Host:
         Scenario.blocks_run.add((page, name))
         return "".join(outputs)
 
+    def run_with(self, program, name):
+        """Like run(), for a block that needs a program which the machine may lack."""
+        if self.succeeds(f"command -v {program}"):
+            self.run(name)
+            return True
+        print(f"SKIPPED: {program} is not installed")
+        Scenario.blocks_run.add((Scenario.page, name))
+        return False
+
     # ---- the server ----
 
     def serve(self, command):
