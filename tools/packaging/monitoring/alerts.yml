@@ -1,5 +1,5 @@
-# Alerts for Prometheus over the metrics of catena-master, catena-node and catena-gateway. docs/guides/monitoring.md,
-# "Alerts", says what to do about each. The rules expect jobs whose names begin with "catena".
+# Alerts for Prometheus over Catena's metrics. docs/guides/monitoring.md says how to scrape them. The rules expect jobs
+# whose names begin with "catena".
 groups:
   - name: catena
     rules:
@@ -179,7 +179,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: The masters have no backup from the last two days
-          description: Run catena admin backup every night. Lost masters cannot be restored without a backup.
+          description: Run catena admin backup every night. Without a backup, keys and policies are lost with the masters.
       - alert: CatenaBackupFails
         expr: time() - catena_server_backup_timestamp_seconds > 2 * 3600
         for: 15m
