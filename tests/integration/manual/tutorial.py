@@ -15,7 +15,7 @@ def tutorial():
     head = re.search(r"head .* pid (\d+)", host.run("locate"))[1]
     host.run("freeze", PID=head)
     # A reader takes longer than the other chains' failovers, and than the server's next health check.
-    until("all chains have failed over", lambda: "DEGRADED" in host.sh("catena status"))
+    until("all chains have failed over", lambda: "64 chain(s) under-replicated" in host.sh("catena status"))
     until("the server has noticed", lambda: not host.succeeds("catena health replicated"))
     host.run("degraded")
     host.run("thaw", PID=head)
