@@ -38,3 +38,42 @@ void page_table_expect(const char *path, const char *name, const struct text *ta
         mark, text_cstr(table));
     text_release(&page);
 }
+
+static const char *next_row(const char *row)
+{
+    return strchr(row, '\n') + 1;
+}
+
+/* From the end of the first cell to the end of the line. */
+static struct slice other_cells(const char *row)
+{
+    const char *begin = strstr(row, " |");
+    return slice_of(begin, (size_t)(next_row(row) - begin));
+}
+
+static const char *find_row(const char *row, struct slice cells)
+{
+    while (*row != '\0' && !slice_equal(other_cells(row), cells))
+        row = next_row(row);
+    return row;
+}
+
+void page_table_expect_merged(const char *path, const char *name, const struct text *table)
+{
+    const char *head = text_cstr(table);
+    const char *body = next_row(next_row(head));
+    struct text merged;
+    text_init(&merged);
+    text_append_bytes(&merged, slice_of(head, (size_t)(body - head)));
+    for (const char *first = body; *first != '\0'; first = next_row(first)) {
+        struct slice cells = other_cells(first);
+        if (find_row(body, cells) != first)
+            continue;
+        for (const char *row = first; *row != '\0'; row = find_row(next_row(row), cells))
+            text_append(&merged, "%s%.*s", row == first ? "|" : ",",
+                        (int)(strstr(row, " |") - row - 1), row + 1);
+        text_append_bytes(&merged, cells);
+    }
+    page_table_expect(path, name, &merged);
+    text_release(&merged);
+}

@@ -8,5 +8,7 @@
 
 /* Ends the test that runs (libcheck) if the page says something else. */
 void page_table_expect(const char *path, const char *name, const struct text *table);
+/* The same, after merging the rows that differ only in their first cell. */
+void page_table_expect_merged(const char *path, const char *name, const struct text *table);
 
 #endif

@@ -212,7 +212,7 @@ START_TEST(page_says_who_sends_what_to_a_master)
         }
         text_append(&text, "\n");
     }
-    page_table_expect(PAGE, "master", &text);
+    page_table_expect_merged(PAGE, "master: begin", &text);
     text_release(&text);
 }
 END_TEST
@@ -288,7 +288,7 @@ START_TEST(page_says_who_asks_what_of_a_master)
                         rights_missing(columns[i], 0, &message) == NULL ? "yes" : "");
         text_append(&text, " %s |\n", right == GRANT_NOTHING ? "" : grant_right_name(right));
     }
-    page_table_expect(PAGE, "operations", &text);
+    page_table_expect_merged(PAGE, "operations: begin", &text);
     text_release(&text);
 }
 END_TEST
