@@ -13,7 +13,7 @@ BEGIN = "<!-- clients: begin (written by tests/integration/s3/s3_clients.sh with
 END = "<!-- clients: end -->"
 CLIENTS = ["aws-cli-2", "aws-cli-1", "boto3", "boto3-1.26", "sdk-js", "sdk-go", "sdk-java", "object-store", "rclone", "s3cmd",
            "restic", "s3fs", "curl", "browser"]
-CELLS = {frozenset(): "", frozenset(["HTTP", "HTTPS"]): "both", frozenset(["HTTP"]): "HTTP", frozenset(["HTTPS"]): "HTTPS"}
+REMARKS = {frozenset(["HTTP", "HTTPS"]): "", frozenset(["HTTP"]): "(HTTP only)", frozenset(["HTTPS"]): "(HTTPS only)"}
 
 
 def read_results(path):
@@ -35,23 +35,23 @@ def read_results(path):
 
 def render(operations, seen, versions):
     clients = [client for client in CLIENTS if any(pair[0] == client for pair in seen)]
-    rows = [["operation"] + clients, ["---"] * (len(clients) + 1), ["(version)"] + [versions.get(client, "") for client in clients]]
-    for operation in sorted(operations):
-        rows.append([operation] + [CELLS[frozenset(seen.get((client, operation), ()))] for client in clients])
+    rows = [["client", "version", "tested operations"], ["---"] * 3]
+    for client in clients:
+        tested = [f"{operation} {REMARKS[frozenset(seen[client, operation])]}".strip()
+                  for operation in sorted(operations) if (client, operation) in seen]
+        rows.append([client, versions.get(client, ""), ", ".join(tested)])
     return "".join("| " + " | ".join(row) + " |\n" for row in rows)
 
 
 def parse(table):
     """{(client, operation): {transports}} of a rendered table."""
     rows = [[cell.strip() for cell in line.strip().strip("|").split("|")] for line in table.splitlines() if line.startswith("|")]
-    if len(rows) < 3:
-        return {}
-    meaning = {text: set(transports) for transports, text in CELLS.items()}
+    meaning = {text: set(transports) for transports, text in REMARKS.items()}
     said = {}
-    for row in rows[3:]:
-        for client, cell in zip(rows[0][1:], row[1:]):
-            if cell:
-                said[client, row[0]] = meaning[cell]
+    for client, _, tested in rows[2:]:
+        for item in tested.split(", "):
+            operation, _, remark = item.partition(" ")
+            said[client, operation] = meaning[remark]
     return said
 
 
