@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Daemons that are run by hand get a new authority in the three rounds of docs/guides/security.md, under load.
+# Daemons that are run by hand get a new authority in the three rounds of docs/guides/daemons.md, under load.
 #
 #   tls_authority.sh BIN STEADY
 set -uo pipefail
