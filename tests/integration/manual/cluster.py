@@ -1,6 +1,6 @@
 """Replacing a disk, a host and the certificate authority of a cluster."""
 
-from rig import main, peer, until
+from rig import ADDRESSES, main, peer, until
 
 DISKS = ("/mnt/disk1", "/mnt/disk2")
 
@@ -21,7 +21,8 @@ def three_hosts():
 
 
 def ids(status, kind, host):
-    return {server["id"] for server in status[kind] if server["address"].startswith(f"{host.name}:")}
+    names = (f"{host.name}:", f"{ADDRESSES[host.name]}:")  # an unlisted host advertises its address
+    return {server["id"] for server in status.get(kind, []) if server["address"].startswith(names)}
 
 
 def await_failure(host):
@@ -68,7 +69,7 @@ def remove(host, gone, status, successor):
         host.run("remove-node", NODE=node)
     (master,) = ids(status, "masters", gone)
     host.run("remove-master", MASTER=master)
-    until("the new host has a master", lambda: ids({"masters": []} | host.status(), "masters", successor))
+    until("the new host has a master", lambda: ids(host.status(), "masters", successor))
     successor.run("wait-for-repair")
     assert_whole(host, without=ids(status, "nodes", gone))
     successor.read_back()
