@@ -38,6 +38,12 @@ if(CATENA_SANITIZE)
   add_compile_options(-fsanitize=${CATENA_SANITIZE} -fno-sanitize-recover=all -g1) # reports need lines only
   add_compile_definitions(CATENA_SANITIZED) # tests that take long by their number of seeds take fewer
   add_link_options(-fsanitize=${CATENA_SANITIZE})
+  # -Og saves the simulated clusters more time than it costs the compiler. With sanitizers, gcc's optimizer gives false
+  # warnings; the release tree has the true ones for every file.
+  if(CMAKE_C_COMPILER_ID STREQUAL GNU AND CMAKE_BUILD_TYPE STREQUAL Debug)
+    add_compile_options(-Og -w -pipe -ftrack-macro-expansion=0)
+    set(CATENA_TOOLS_LEVEL -O0) # their tests are short
+  endif()
 endif()
 
 find_package(Threads REQUIRED)
@@ -67,17 +73,19 @@ function(catena_sources variable)
   set(${variable} ${found} PARENT_SCOPE)
 endfunction()
 
-# catena_unit_test([folder/]name LIBS lib... [SOURCES file...]): one libcheck program from name.c.
+# catena_unit_test([folder/]name LIBS lib... [SOURCES file...] [OPTIMIZED]): one libcheck program from name.c.
 function(catena_unit_test path)
   cmake_path(GET path FILENAME name)
-  cmake_parse_arguments(ARG "" "" "LIBS;SOURCES" ${ARGN})
+  cmake_parse_arguments(ARG OPTIMIZED "" "LIBS;SOURCES" ${ARGN})
   if(NOT CATENA_TESTS)
     return()
   endif()
   add_executable(${name} ${path}.c ${ARG_SOURCES})
   target_link_libraries(${name} PRIVATE ${ARG_LIBS} PkgConfig::CHECK)
-  # A test's own file is run for milliseconds: optimizing it takes the compiler longer than it saves.
-  target_compile_options(${name} PRIVATE -O0)
+  # Most tests spend milliseconds in their own files: optimizing those takes the compiler longer than it saves.
+  if(NOT ARG_OPTIMIZED)
+    target_compile_options(${name} PRIVATE -O0 -pipe)
+  endif()
   if(CATENA_PLANTED)
     # Selects what CATENA_PLANTED_BUG names, before main.
     target_sources(${name} PRIVATE ${CMAKE_SOURCE_DIR}/tests/lib/planted_env.c)

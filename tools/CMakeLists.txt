@@ -1,3 +1,4 @@
+add_compile_options(${CATENA_TOOLS_LEVEL})
 foreach(directory shared catena bench gateway mount chaos)
   add_subdirectory(${directory})
 endforeach()

@@ -2,6 +2,11 @@
 # with CATENA_FUZZ (clang, and CATENA_SANITIZE=fuzzer-no-link,address,undefined) with libFuzzer. See README.md.
 option(CATENA_FUZZ "Link the fuzz targets with libFuzzer" OFF)
 
+# gcc's release tree compiles them only for its warnings.
+if(CMAKE_C_COMPILER_ID STREQUAL GNU)
+  add_compile_options(-O0)
+endif()
+
 add_library(catena_fuzz STATIC input.c)
 target_link_libraries(catena_fuzz PUBLIC catena_test_lib catena_wire catena_base)
 if(NOT CATENA_FUZZ)

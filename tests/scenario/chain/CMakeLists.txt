@@ -25,7 +25,7 @@ foreach(name chain_retention chain_history chain_locks chain_append chain_jobs c
   catena_unit_test(${name} LIBS catena_chain_fixture)
 endforeach()
 catena_unit_test(chain_rules LIBS catena_chain_world)
-catena_unit_test(chain_random LIBS catena_chain_world SOURCES lib/random_check.c lib/random_clients.c lib/random_master.c)
+catena_unit_test(chain_random OPTIMIZED LIBS catena_chain_world SOURCES lib/random_check.c lib/random_clients.c lib/random_master.c)
 catena_unit_test(chain_golden LIBS catena_chain_world)
 target_compile_definitions(chain_golden PRIVATE
   CHAIN_GOLDEN_DIRECTORY="${CMAKE_CURRENT_SOURCE_DIR}/golden")

@@ -2,11 +2,12 @@ add_library(catena_test_core_bench STATIC core_bench.c)
 target_link_libraries(catena_test_core_bench PUBLIC catena_client_core PkgConfig::CHECK)
 set(label ${area_label})
 set(area_label) # a core has no threads
-foreach(test test_cl_admin test_cl_ask test_cl_get test_cl_list test_cl_map test_cl_multipart test_cl_random test_cl_reader test_cl_route test_cl_session test_cl_split
+foreach(test test_cl_admin test_cl_ask test_cl_get test_cl_list test_cl_map test_cl_multipart test_cl_reader test_cl_route test_cl_session test_cl_split
              test_cl_feed test_cl_guards test_cl_lock test_cl_transaction test_cl_update
              load/test_cl_commit load/test_cl_flow load/test_cl_late load/test_cl_nearest load/test_cl_window)
   catena_unit_test(${test} LIBS catena_test_core_bench)
 endforeach()
+catena_unit_test(test_cl_random OPTIMIZED LIBS catena_test_core_bench)
 catena_unit_test(coded/test_cl_stripe LIBS catena_test_core_bench SOURCES coded/holders.c)
 set(area_label ${label})
 add_library(catena_test_fake_cluster STATIC fake_cluster.c fake_documents.c fake_multipart.c)
