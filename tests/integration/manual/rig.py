@@ -24,8 +24,8 @@ class Scenario:
 
     page = ""
     directory = WORK
-    hosts = []  # noqa: RUF012
-    blocks_run = set()  # noqa: RUF012
+    hosts = []
+    blocks_run = set()
 
 
 def skip(reason):

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# A cluster moves to `catena server` as docs/guides/cluster.md describes: one that was set up by hand in plaintext moves to
+# A cluster moves to `catena server` as docs/guides/daemons.md describes: one that was set up by hand in plaintext moves to
 # three hosts under load, and one of `catena up` to a single server.
 #
 #   peers_join.sh BIN hand|up
