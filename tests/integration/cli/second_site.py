@@ -1,6 +1,6 @@
 """catena mirror between two servers, checked through their S3 gateways.
 
-    second_site.py docs/guides/second-site.md CASE...
+    second_site.py CASE...
 
 The cases `failover` and `unversioned` run the commands of the manual."""
 
@@ -18,6 +18,7 @@ from contextlib import suppress
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 
+from manual_blocks import printed
 from s3_signer import Client
 
 SECRET = "secret-of-the-test"
@@ -26,10 +27,8 @@ COMPARED = ("etag", "content-type", "x-amz-meta-", "x-amz-object-lock-", "x-amz-
 children = []
 
 
-def manual(heading, number):
-    """An example of that section; the first has number 0."""
-    section = Path(sys.argv[1]).read_text(encoding="utf-8").split(f"\n## {heading}\n")[1].split("\n## ")[0]
-    return re.findall(r"(?:^    .*\n)+", section, re.MULTILINE)[number]
+def manual(name):
+    return printed("docs/guides/second-site.md", name) + "\n"
 
 
 def run(commands, status=0):
@@ -159,11 +158,11 @@ def versioned(bucket):
 
 def fail_back():
     """Returns the lines to review, and the new mirror."""
-    run(manual("Fail back", 0))
+    run(manual("copy-back"))
     b.put("data/late", b"between the two passes")
-    run(manual("Fail back", 1))
-    review = sorted(" ".join(line.split()[:2]) for line in run(manual("Fail back", 2)).splitlines()[:-1])
-    return review, start(manual("Fail back", 3), "mirror.log")
+    run(manual("copy-rest"))
+    review = sorted(" ".join(line.split()[:2]) for line in run(manual("review")).splitlines()[:-1])
+    return review, start(manual("mirror-again"), "mirror.log")
 
 
 def case_failover():
@@ -177,8 +176,8 @@ def case_failover():
     a.s3("DELETE", "data/doc-only-a-marker")
     for key in "both", "only-a", "deleted":
         a.put(f"data/{key}", b"0")
-    run(manual("Set it up", 0))
-    mirror = start(manual("Set it up", 1), "mirror.log")
+    run(manual("create-bucket"))
+    mirror = start(manual("mirror"), "mirror.log")
     until("the comparison ends", lambda: metric("comparing") == 0)
     many = [a.put("data/doc", b"%d" % i) for i in range(12)]
     a.tag("data/doc", first, "later")
@@ -195,7 +194,7 @@ def case_failover():
     a.s3("DELETE", "data/deleted")
     a.catena(f"hold --version {first} data/doc on")
     kill(a.process)
-    run(manual("Fail over", 1))
+    run(manual("revoke"))
     b.put("data/both", b"b")
     b.put("data/only-b", b"b")
     a.start()
@@ -216,7 +215,7 @@ def case_failover():
 def case_failover_again():
     print("a planned failover, after which an operator runs the old mirror by mistake")
     a.put("data/both", b"a2")
-    run(manual("Fail over", 0) + manual("Fail over", 1))
+    run(manual("send-rest") + manual("revoke"))
     b.put("data/both", b"b2")
     b.put("data/only-b", b"b2")
     a.put("data/both", b"stray")
@@ -244,9 +243,9 @@ def case_failover_again():
     a.process.terminate()
     a.process.wait()
     run("rm -r A")
-    run(manual("Fail over", 1))
+    run(manual("revoke"))
     a.start()
-    run(manual("Set it up", 0).replace("$B", "$A"))
+    run(manual("create-bucket").replace("$B", "$A"))
     review, mirror = fail_back()
     caught_up()
     equal((review, metric("copied_total"), a.histories("data")), ([], 0, b.histories("data")))
@@ -263,7 +262,7 @@ def case_unversioned():
     log = os.urandom(300000)
     a.put("logs/log", log)
     a.upload("logs/parts", [b"unchanged"])
-    mirror = start(manual("Buckets without versioning", 0), "mirror.log")
+    mirror = start(manual("mirror-logs"), "mirror.log")
     until("the comparison ends", lambda: "compared" in Path("mirror.log").read_text(encoding="utf-8"))
     kill(mirror)
     for record in b"first", os.urandom(100000), b"third":
@@ -280,18 +279,18 @@ def case_unversioned():
 
     print("after a failover, the old mirror changes nothing, whether it runs on or starts again")
     run("cp client-12.pem forgotten.pem")
-    stale = manual("Buckets without versioning", 0).splitlines()[-1].replace("client-12", "forgotten")
+    stale = manual("mirror-logs").splitlines()[-1].replace("client-12", "forgotten")
     a.put("logs/last", b"a")
     mirror = start(stale, "mirror.log")
     until("the mirror runs", lambda: b.bodies("logs/last"))
-    run(manual("Buckets without versioning", 1))
+    run(manual("revoke-logs"))
     append(b, "logs/log", b"bb")
     append(a, "logs/log", b"a")
     a.put("logs/new", b"a")
     until("the mirror is refused", lambda: "revoked" in Path("mirror.log").read_text(encoding="utf-8"))
     kill(mirror)
     assert "revoked" in run(f"! {stale} --once 2>&1")
-    run(manual("Buckets without versioning", 2))
+    run(manual("copy-logs-back"))
     equal((a.bodies("logs/log"), a.bodies("logs/new")), ([log + b"bb"], []))
     equal([a.bodies(f"logs-saved/{key}") for key in ("log", "new", "parts")], [[log + b"a"], [b"a"], []])
     equal(once("logs", "--delete")["copied"], 0)
@@ -706,7 +705,7 @@ signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))
 Path("keys").write_text("0" * 64, encoding="utf-8")
 try:
     a, b = Site("A", 7000), Site("B", 7100)
-    for case in sys.argv[2:]:
+    for case in sys.argv[1:]:
         print(case, flush=True)
         globals()[f"case_{case}"]()
 finally:

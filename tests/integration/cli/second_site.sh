@@ -14,4 +14,4 @@ fi
 ip link set lo up
 unset "${!CATENA_@}" "${!AWS_@}" NOTIFY_SOCKET HTTP_PROXY http_proxy
 cd "$work" && umask 077
-HOME=$work PATH=$bin:$2:$PATH python3 "$here/second_site.py" "$repository/docs/guides/second-site.md" "${@:3}" || complain "second_site.py"
+HOME=$work PATH=$bin:$2:$PATH python3 "$here/second_site.py" "${@:3}" || complain "second_site.py"

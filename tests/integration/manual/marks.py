@@ -15,6 +15,11 @@ PAGES = {
     "README.md": "readme.py",
     "docs/guides/tutorial.md": "tutorial.py",
     "docs/guides/cluster.md": "cluster.py",
+    "docs/guides/backup.md": "backup.py",
+    "docs/guides/operations.md": "operations.py",
+    "docs/guides/salvage.md": "salvage.py",
+    "docs/guides/second-site.md": "../cli/second_site.py",
+    "docs/guides/troubleshooting.md": "troubleshooting.py",
 }
 
 
