@@ -19,6 +19,7 @@
 #include "chainnode/core/replica/read_wait.h"
 #include "chainnode/core/replica/rotten.h"
 #include "chainnode/core/resync/old_copy.h"
+#include "chainnode/core/resync/structs.h"
 #include "chainnode/core/resync/sync_target.h"
 #include "chainnode/core/split/twin.h"
 #include "chainnode/core/state/effects.h"
@@ -78,7 +79,7 @@ static void set_role(struct cn_core *core, struct cn_chain *chain, enum cn_role 
     list_append(&core->active, &chain->active);
     core->are_peers_stale = true; /* the role may come long after its row */
     if (chain->lost.has_deficit || chain->lost.has_bad_table || cn_losses_are_open(chain))
-        core->repair.records_due_us = core->now_us; /* its repair rested without this role */
+        CN_DAMAGE(core)->records_due_us = core->now_us; /* its repair rested without this role */
     cn_old_copy_joins(core, chain);
     cn_lineage_enter(chain);
 }
@@ -97,7 +98,7 @@ static void end_epoch(struct cn_core *core, struct cn_chain *chain)
     mem_free(chain->sweep);
     chain->sweep = NULL;
     cn_source_end(chain);
-    chain->joiner = (struct cn_return){0};
+    *CN_RETURN(chain) = (struct cn_return){0};
     if (!PLANTED(R7_OLD_MARK_KEPT))
         chain->predecessor_stable = 0;
     chain->is_load_wanted = false;
@@ -109,7 +110,7 @@ static void end_epoch(struct cn_core *core, struct cn_chain *chain)
     chain->ack_due = false;
     chain->resend_due = false;
     chain->quiet_beats = 0;
-    core->quotas.are_heads_new = true;
+    CN_QUOTAS(core)->are_heads_new = true;
     cn_chain_changed(chain);
     core->is_beat_wanted = true;
     cn_chain_touch(core, chain);
@@ -190,7 +191,7 @@ static bool take_log(struct cn_core *core, struct cn_chain *chain)
 static bool has_stale_resync_state(const struct cn_core *core, const struct cn_chain *chain)
 {
     return chain->trust.is_unverified || chain->trust.is_damaged || chain->trust.has_doubts ||
-           (chain->key_log.bytes > 0 && !cn_key_log_is_wanted(core, chain)) ||
+           (CN_KEY_LOG(chain)->bytes > 0 && !cn_key_log_is_wanted(core, chain)) ||
            (cn_catch_up_is_on(core) && !cn_lineage_is_current(chain));
 }
 
@@ -217,7 +218,7 @@ static void become_member(struct cn_core *core, struct cn_chain *chain, enum cn_
     }
     if (!was_serving)
         cn_losses_load(core, chain);
-    chain->donor = (struct cn_stale_donor){0};
+    *CN_STALE_DONOR(chain) = (struct cn_stale_donor){0};
     cn_target_end(core, chain);
     chain->is_log_kept = false;
     set_role(core, chain, role);
@@ -319,7 +320,7 @@ void cn_chain_stored(struct cn_core *core, struct cn_chain *chain)
     if (chain->role == CN_ROLE_JOINER && chain->target.state == CN_TARGET_SETTLING)
         cn_target_ready(core, chain);
     if (chain->role == CN_ROLE_NONE)
-        core->rescue.is_look_due = true;
+        CN_RESCUE(core)->is_look_due = true;
     if (chain->role != CN_ROLE_NONE || chain->is_log_kept)
         return;
     enum err err = chain->is_on_disk ? cn_load_summary(core, chain) : ERR_OK;

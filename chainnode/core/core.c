@@ -48,11 +48,11 @@
 #include "chainnode/core/state/map.h"
 #include "chainnode/core/state/state.h"
 #include "chainnode/core/store.h"
+#include "chainnode/core/structs.h"
 #include "chainnode/core/transaction/finish.h"
 #include "chainnode/core/transaction/queue.h"
 #include "chainnode/core/transaction/recv_resolve.h"
 #include "chainnode/core/transaction/recv_txn.h"
-#include "chainnode/core/types/cn_internal.h"
 #include "chainnode/core/types/spaces.h"
 #include "chainnode/core/write/lost_ranges.h"
 #include "chainnode/core/write/orphan_parts.h"
@@ -75,7 +75,8 @@ enum err cn_core_new(const struct cn_options *options, uint64_t seed, uint64_t n
 {
     PRE(options->node != 0 && options->incarnation != 0 && options->heartbeat_us > 0 &&
         options->idle_us > 0);
-    struct cn_core *core = mem_calloc(1, sizeof *core);
+    struct cn_core *core = mem_calloc(1, sizeof(struct cn_core_top));
+    core->chain_bytes = sizeof(struct cn_chain_top);
     core->options = *options;
     core->strings = mem_alloc(options->address.length + options->zone.length);
     core->options.address = copy_into(core->strings, options->address);
@@ -94,31 +95,32 @@ enum err cn_core_new(const struct cn_options *options, uint64_t seed, uint64_t n
     prng_init(&core->prng, seed);
     list_init(&core->active);
     list_init(&core->dirty);
-    list_init(&core->lists);
-    list_init(&core->scans);
-    list_init(&core->polls);
-    list_init(&core->polls_unloaded);
+    list_init(&CN_READERS(core)->lists);
+    list_init(&CN_READERS(core)->scans);
+    list_init(&CN_READERS(core)->polls);
+    list_init(&CN_READERS(core)->polls_unloaded);
     list_init(&core->purges);
-    list_init(&core->coding.held_purges);
-    core->coding.due_us = UINT64_MAX;
-    core->repair.losses_due_us = UINT64_MAX;
-    list_init(&core->snapshots.held);
-    list_init(&core->repair.chains);
-    list_init(&core->quotas.stale);
-    list_init(&core->quotas.waits);
-    list_init(&core->fragments.loopback);
-    list_init(&core->fragments.fetches);
-    core->fragments.due_us = UINT64_MAX;
+    list_init(&core->held_purges);
+    CN_CODING(core)->due_us = UINT64_MAX;
+    CN_DAMAGE(core)->losses_due_us = UINT64_MAX;
+    list_init(&CN_SNAPSHOTS(core)->held);
+    list_init(&CN_DAMAGE(core)->chains);
+    list_init(&CN_QUOTAS(core)->stale);
+    list_init(&CN_QUOTAS(core)->waits);
+    list_init(&CN_FRAGMENT_STATE(core)->loopback);
+    list_init(&CN_FRAGMENT_STATE(core)->fetches);
+    CN_FRAGMENT_STATE(core)->due_us = UINT64_MAX;
     cn_txns_init(core);
     map_init(&core->chains);
     map_init(&core->peers);
     map_init(&core->buckets);
-    map_init(&core->quotas.buckets);
-    map_init(&core->upload_watches);
-    map_init(&core->rescue.set_aside);
+    map_init(&CN_QUOTAS(core)->buckets);
+    map_init(&CN_WRITERS(core)->upload_watches);
+    map_init(&CN_RESCUE(core)->set_aside);
     core->now_us = now_us;
     /* Nodes that start together do not beat together. */
-    core->next_beat_us = now_us + prng_below(&core->prng, options->heartbeat_us / 10 + 1);
+    CN_HEARTBEAT(core)->next_beat_us =
+        now_us + prng_below(&core->prng, options->heartbeat_us / 10 + 1);
     core->next_idle_us = now_us + prng_below(&core->prng, options->idle_us);
     core->next_uploads_us = now_us + options->upload_idle_us / 4 + 1;
     enum err err = cn_load(core);
@@ -149,7 +151,7 @@ void cn_core_free(struct cn_core *core)
     cn_polls_free(core);
     cn_record_repair_free(core);
     cn_bad_chunks_free(core);
-    mem_free(core->blocked_keys);
+    mem_free(CN_WRITERS(core)->blocked_keys);
     size_t cursor = 0;
     struct cn_chain *chain;
     while ((chain = map_next(&core->chains, &cursor, NULL)) != NULL)
@@ -185,11 +187,11 @@ void cn_core_free(struct cn_core *core)
     cn_survey_free(core);
     cn_logged_names_free(core);
     cn_groups_free(core);
-    mem_free(core->orders.items);
+    mem_free(CN_ORDERS(core)->items);
     cn_usages_release(core);
     cn_set_aside_release(core);
     for (uint32_t i = 0; i < CN_STORES_MAX; i++)
-        mem_free(core->stores[i].chains);
+        mem_free(CN_BATCHES(core)->stores[i].chains);
     cn_effects_release(&nowhere);
     cn_arena_release(core);
     mem_free(core->strings);
@@ -329,9 +331,9 @@ static void node_down(struct cn_core *core, uint32_t node, bool is_refused)
 
 static void space(struct cn_core *core, const struct cn_event *event)
 {
-    core->space_total = event->space_total;
-    core->space_free = event->space_free;
-    core->data_bytes = event->data_bytes;
+    CN_HEARTBEAT(core)->space_total = event->space_total;
+    CN_HEARTBEAT(core)->space_free = event->space_free;
+    CN_HEARTBEAT(core)->data_bytes = event->data_bytes;
     uint8_t spare = event->is_full ? (uint8_t)event->spare : 0;
     if (core->is_full == event->is_full && core->spare == spare)
         return;
@@ -339,7 +341,7 @@ static void space(struct cn_core *core, const struct cn_event *event)
     if (core->is_full != event->is_full) {
         core->is_full = event->is_full;
         core->is_beat_wanted = true;
-        core->rescue.is_look_due = true;
+        CN_RESCUE(core)->is_look_due = true;
         TRACE(&core->options.trace, "disk reserve %s", core->is_full ? "reached" : "free again");
     }
     LIST_FOREACH (node, &core->active) {
@@ -379,7 +381,7 @@ void cn_core_step(struct cn_core *core, const struct cn_event *event, struct cn_
         /* Background work does not yield to health checks, which read no bucket (R168). */
         if (event->message->type != WIRE_GET || event->message->u.get.bucket != 0)
             cn_pace_note_client(core);
-        if (core->snapshots.holds_count == 0 || !cn_held_writes_add(core, event))
+        if (core->holds_count == 0 || !cn_held_writes_add(core, event))
             receive_client(core, event);
         break;
     case CN_EVENT_RECEIVE_MASTER:
@@ -413,7 +415,7 @@ void cn_core_step(struct cn_core *core, const struct cn_event *event, struct cn_
     case CN_EVENT_FLUSH:
         cn_quota_waits_tick(core, receive_client);
         cn_jobs_step(core);
-        if (!list_is_empty(&core->fragments.loopback)) {
+        if (!list_is_empty(&CN_FRAGMENT_STATE(core)->loopback)) {
             cn_loopback_deliver(core, receive_node);
             cn_jobs_step(core);
         }
@@ -471,21 +473,21 @@ uint64_t cn_core_deadline_us(const struct cn_core *core)
 {
     if (core->is_dead)
         return UINT64_MAX;
-    if (core->is_reading || core->polls_left > 0)
+    if (core->is_reading || CN_READERS(core)->polls_left > 0)
         return core->now_us;
-    uint64_t deadline = core->next_beat_us;
+    uint64_t deadline = CN_HEARTBEAT(core)->next_beat_us;
     if (core->next_idle_us < deadline)
         deadline = core->next_idle_us;
     uint64_t jobs_us = cn_jobs_due_us(core);
     if (jobs_us < deadline)
         deadline = jobs_us;
-    if (core->stores_count < CN_STORES_MAX && cn_stored_map_due_us(core) < deadline)
+    if (CN_BATCHES(core)->stores_count < CN_STORES_MAX && cn_stored_map_due_us(core) < deadline)
         deadline = cn_stored_map_due_us(core);
-    if (core->quotas.waits_count > 0 && cn_quota_waits_due_us(core) < deadline)
+    if (CN_QUOTAS(core)->waits_count > 0 && cn_quota_waits_due_us(core) < deadline)
         deadline = cn_quota_waits_due_us(core);
     if (core->parked_count > 0 && core->lease_until_us < deadline)
         deadline = core->lease_until_us;
-    if (core->polls_count > 0 && core->polls_due_us < deadline)
+    if (CN_READERS(core)->polls_count > 0 && core->polls_due_us < deadline)
         deadline = core->polls_due_us;
     return deadline;
 }

@@ -2,7 +2,7 @@
 #include "chainnode/core/state/entry.h"
 #include "chainnode/core/state/map.h"
 #include "chainnode/core/state/state.h"
-#include "chainnode/core/types/cn_internal.h"
+#include "chainnode/core/structs.h"
 
 static uint64_t mix(uint64_t hash, uint64_t word)
 {
@@ -148,10 +148,10 @@ static uint64_t mix_chain(uint64_t hash, const struct cn_core *core, const struc
     hash = mix_positions(hash, chain);
     hash = mix_sessions(hash, chain);
     hash = mix_neighbours(hash, chain);
-    hash = mix(mix(hash, chain->joiner.position), chain->joiner.pending);
-    hash = mix(hash, flag(chain->joiner.reason == WIRE_RESYNC_RETURNED, 0) |
-                         flag(chain->joiner.is_waiting, 1) | flag(chain->source.is_catch_up, 2) |
-                         flag(chain->trust.is_unverified, 3));
+    hash = mix(mix(hash, CN_RETURN(chain)->position), CN_RETURN(chain)->pending);
+    hash = mix(hash, flag(CN_RETURN(chain)->reason == WIRE_RESYNC_RETURNED, 0) |
+                         flag(CN_RETURN(chain)->is_waiting, 1) |
+                         flag(chain->source.is_catch_up, 2) | flag(chain->trust.is_unverified, 3));
     hash = mix_target(mix_source(hash, &chain->source), &chain->target);
     LIST_FOREACH (node, &chain->parked) {
         const struct cn_read *read = CONTAINER_OF(node, struct cn_read, node);
@@ -163,8 +163,8 @@ static uint64_t mix_chain(uint64_t hash, const struct cn_core *core, const struc
 
 static uint64_t mix_stores(uint64_t hash, const struct cn_core *core)
 {
-    for (uint32_t i = 0; i < core->stores_count; i++) {
-        const struct cn_store *store = &core->stores[i];
+    for (uint32_t i = 0; i < CN_BATCHES(core)->stores_count; i++) {
+        const struct cn_store *store = &CN_BATCHES(core)->stores[i];
         for (uint32_t k = 0; k < store->count; k++) {
             const struct cn_store_chain *stored = &store->chains[k];
             hash = mix(mix(hash, stored->chain->id), stored->written);
@@ -181,10 +181,11 @@ uint64_t cn_core_fingerprint(const struct cn_core *core, uint64_t seed)
     uint64_t hash = mix(mix(seed, core->options.node), core->options.incarnation);
     bool is_waiting = core->lease_waiting_until_us > core->now_us;
     hash = mix(mix(hash, core->map_version), core->map_version_reported);
-    hash = mix(hash, flag(core->is_dead, 0) | flag(core->is_full, 1) |
-                         flag(core->is_beat_wanted, 2) | flag(core->is_full_report_wanted, 3) |
-                         flag(core->now_us < core->lease_until_us, 4) | flag(is_waiting, 5) |
-                         core->sync_counter << 8);
+    hash =
+        mix(hash, flag(core->is_dead, 0) | flag(core->is_full, 1) | flag(core->is_beat_wanted, 2) |
+                      flag(CN_HEARTBEAT(core)->is_full_report_wanted, 3) |
+                      flag(core->now_us < core->lease_until_us, 4) | flag(is_waiting, 5) |
+                      core->sync_counter << 8);
     hash = mix(hash, is_waiting ? core->lease_waiting_map : 0);
     uint64_t sum = 0;
     size_t cursor = 0;

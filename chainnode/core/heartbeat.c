@@ -23,6 +23,7 @@
 #include "chainnode/core/snapshot/survey.h"
 #include "chainnode/core/state/effects.h"
 #include "chainnode/core/state/state.h"
+#include "chainnode/core/structs.h"
 
 enum { TEXT_BYTES_MAX = 400, REPORTS_PER_GAP = 512 };
 
@@ -87,7 +88,7 @@ void cn_recv_beat_reply(struct cn_core *core, const struct wire_beat_reply *repl
     if (reply->beat == 0 || reply->beat > core->beat || core->beat - reply->beat >= CN_BEATS)
         return;
     if (reply->want_full_report) {
-        core->is_full_report_wanted = true;
+        CN_HEARTBEAT(core)->is_full_report_wanted = true;
         core->groups.report_due_us = 0;
         core->is_beat_wanted = true;
     }
@@ -95,15 +96,15 @@ void cn_recv_beat_reply(struct cn_core *core, const struct wire_beat_reply *repl
         cn_pace_set_rate(core, reply->repair_rate);
         core->groups.coding_rate = reply->coding_rate;
     }
-    if (reply->rescued_version > core->coding.rescued_version)
-        core->coding.rescued_version = reply->rescued_version;
+    if (reply->rescued_version > CN_FRAGMENT_STATE(core)->rescued_version)
+        CN_FRAGMENT_STATE(core)->rescued_version = reply->rescued_version;
     if (reply->prove_disk)
         cn_disk_prove(core);
     reports_acked(core, reply->beat);
     cn_quotas_heard(core, reply);
     cn_sessions_heard(core, reply);
     uint64_t beat = PLANTED(R30_ANY_BEAT) ? core->beat : reply->beat;
-    uint64_t sent_us = core->beat_sent_us[beat % CN_BEATS];
+    uint64_t sent_us = CN_HEARTBEAT(core)->beat_sent_us[beat % CN_BEATS];
     if (reply->lease)
         take_lease(core, reply, PLANTED(R30_FROM_RECEIPT) ? core->now_us : sent_us);
     cn_orders_heard(core, reply);
@@ -146,9 +147,9 @@ static struct wire_chain_report *collect_reports(struct cn_core *core, bool is_f
 static void send_heartbeat(struct cn_core *core)
 {
     core->beat++;
-    core->beat_sent_us[core->beat % CN_BEATS] = core->now_us;
-    bool is_full = core->is_full_report_wanted || core->beat == 1;
-    core->is_full_report_wanted = false;
+    CN_HEARTBEAT(core)->beat_sent_us[core->beat % CN_BEATS] = core->now_us;
+    bool is_full = CN_HEARTBEAT(core)->is_full_report_wanted || core->beat == 1;
+    CN_HEARTBEAT(core)->is_full_report_wanted = false;
     struct wire_heartbeat beat = {
         .node = core->options.node,
         .incarnation = core->options.incarnation,
@@ -159,9 +160,9 @@ static void send_heartbeat(struct cn_core *core)
         .weight = core->options.weight,
         .pid = core->options.pid,
         .beat = core->beat,
-        .space_total = core->space_total,
-        .space_free = core->space_free,
-        .data_bytes = core->data_bytes,
+        .space_total = CN_HEARTBEAT(core)->space_total,
+        .space_free = CN_HEARTBEAT(core)->space_free,
+        .data_bytes = CN_HEARTBEAT(core)->data_bytes,
         .full_report = is_full,
         .echo = core->challenge,
         .is_full = core->is_full,
@@ -190,18 +191,19 @@ static void send_heartbeat(struct cn_core *core)
     cn_single_writes_report(core, &beat);
     cn_coding_report_finish(core, &beat);
     cn_send_master(core, WIRE_HEARTBEAT)->u.heartbeat = beat;
-    core->is_beat_wanted = core->quotas.has_more;
+    core->is_beat_wanted = CN_QUOTAS(core)->has_more;
     /* Reports are repeated until the leader answers, so a busy leader would get ever more. */
     uint64_t gaps = 1 + beat.chains_count / REPORTS_PER_GAP;
-    core->early_beat_us = core->now_us + gaps * (core->options.heartbeat_us / 20);
-    core->next_beat_us = core->now_us + core->options.heartbeat_us;
+    CN_HEARTBEAT(core)->early_beat_us = core->now_us + gaps * (core->options.heartbeat_us / 20);
+    CN_HEARTBEAT(core)->next_beat_us = core->now_us + core->options.heartbeat_us;
 }
 
 /* News do not wait for the next beat, but a storm of them is one beat. */
 void cn_heartbeat_tick(struct cn_core *core)
 {
-    if (core->is_beat_wanted && core->beat > 0 && core->next_beat_us > core->early_beat_us)
-        core->next_beat_us = core->early_beat_us;
-    if (core->now_us >= core->next_beat_us)
+    if (core->is_beat_wanted && core->beat > 0 &&
+        CN_HEARTBEAT(core)->next_beat_us > CN_HEARTBEAT(core)->early_beat_us)
+        CN_HEARTBEAT(core)->next_beat_us = CN_HEARTBEAT(core)->early_beat_us;
+    if (core->now_us >= CN_HEARTBEAT(core)->next_beat_us)
         send_heartbeat(core);
 }

@@ -110,7 +110,7 @@ uint64_t cn_jobs_due_us(const struct cn_core *core)
 {
     uint64_t first_us = UINT64_MAX;
     FOR_EACH_JOB (job) {
-        if (is_due_to_write(job) && core->stores_count == CN_STORES_MAX)
+        if (is_due_to_write(job) && CN_BATCHES(core)->stores_count == CN_STORES_MAX)
             continue;
         uint64_t due_us = job->due_us(core);
         first_us = due_us < first_us ? due_us : first_us;
@@ -127,6 +127,22 @@ bool cn_jobs_have_writes(const struct cn_core *core)
             return true;
     }
     return false;
+}
+
+void cn_store_add_chain(struct cn_store *store, struct cn_chain *chain, uint64_t sync_number)
+{
+    if (store->count == store->capacity) {
+        store->capacity = store->capacity == 0 ? 16 : store->capacity * 2;
+        store->chains = mem_realloc(store->chains, store->capacity * sizeof *store->chains);
+    }
+    store->chains[store->count++] = (struct cn_store_chain){
+        .chain = chain,
+        .generation = chain->generation,
+        .written = chain->written,
+        .apply_emitted = chain->apply_emitted,
+        .sync_number = sync_number,
+    };
+    chain->stores_in_flight++;
 }
 
 void cn_jobs_write(struct cn_core *core, enum cn_batch_part part, struct cn_store *store,

@@ -8,7 +8,7 @@
 #ifndef CATENA_CHAINNODE_CORE_JOBS_H
 #define CATENA_CHAINNODE_CORE_JOBS_H
 
-#include "chainnode/core/types/cn_internal.h"
+#include "chainnode/core/reports/structs.h"
 
 /* Where in a batch a job writes: before or after the entries that the chains apply in it. */
 enum cn_batch_part { CN_BEFORE_CHAINS, CN_AFTER_CHAINS };
@@ -19,6 +19,9 @@ void cn_jobs_step(struct cn_core *core);
 /* When a job has work next. While no batch can be started, jobs that only write do not count. */
 uint64_t cn_jobs_due_us(const struct cn_core *core);
 bool cn_jobs_have_writes(const struct cn_core *core);
+/* Notes that the batch of `store` has writes of the chain. `sync_number` is the range of a resync
+ * that is among them, or 0. */
+void cn_store_add_chain(struct cn_store *store, struct cn_chain *chain, uint64_t sync_number);
 /* Adds what is due to `batch`, and notes in `store` the chains it concerns and a needed sync. */
 void cn_jobs_write(struct cn_core *core, enum cn_batch_part part, struct cn_store *store,
                    struct kv_batch *batch);

@@ -7,6 +7,7 @@
 #include "chainnode/core/replica/lineage.h"
 #include "chainnode/core/rescue/set_aside.h"
 #include "chainnode/core/rescue/stale_split.h"
+#include "chainnode/core/resync/structs.h"
 #include "chainnode/core/state/effects.h"
 #include "chainnode/core/state/entry.h"
 #include "chainnode/core/state/state.h"
@@ -37,15 +38,15 @@ static void begin_replay(struct cn_core *core, struct cn_chain *chain)
     chain->durable = chain->written = chain->applied.lsn;
     chain->is_replaying = chain->is_log_kept = true;
     cn_commit_to(core, chain, chain->applied.lsn);
-    core->rescue.is_look_due = true;
+    CN_RESCUE(core)->is_look_due = true;
 }
 
 /* R143: only as far as the chain's head knows the entries to be committed. A replay keeps the
  * chunks that its entries code (R101), so a catch-up cannot follow it. */
 static void replay_for_head(struct cn_core *core, struct cn_chain *chain)
 {
-    struct origin last = chain->donor.replay_to;
-    chain->donor.wants_replay = false;
+    struct origin last = CN_STALE_DONOR(chain)->replay_to;
+    CN_STALE_DONOR(chain)->wants_replay = false;
     enum err err = cn_load_log(core, chain);
     if (err != ERR_OK && err != ERR_CORRUPT) {
         cn_disk_failed(core, err);
@@ -53,7 +54,7 @@ static void replay_for_head(struct cn_core *core, struct cn_chain *chain)
     }
     chain->durable = chain->written = chain->applied.lsn;
     chain->is_replaying = chain->is_log_kept = true;
-    core->rescue.is_look_due = true;
+    CN_RESCUE(core)->is_look_due = true;
     const struct cn_entry *entry = cn_entry_at(chain, last.lsn);
     if (entry == NULL || origin_compare(entry->update.origin, last) != 0)
         return;
@@ -97,7 +98,7 @@ static void try_split(struct cn_core *core, const struct cn_chain *chain)
 {
     struct cn_chain *source = cn_split_source(core, chain);
     if (source != NULL && is_at_rest(chain) && make_ready(core, source))
-        core->rescue.job =
+        CN_RESCUE(core)->job =
             (struct cn_rescue_job){.kind = CN_JOB_SPLIT, .from = source->id, .to = chain->id};
 }
 
@@ -112,7 +113,7 @@ static void try_set_aside(struct cn_core *core, struct cn_chain *chain)
         cn_split_source(core, chain) == NULL && !core->is_full && make_ready(core, chain))
         aside = cn_set_aside_begin(core, chain, restart);
     if (aside != NULL && (aside->copy.flags & WIRE_COPY_UNREADABLE) == 0 && is_at_rest(chain))
-        core->rescue.job = (struct cn_rescue_job){
+        CN_RESCUE(core)->job = (struct cn_rescue_job){
             .kind = CN_JOB_SET_ASIDE, .from = chain->id, .to = aside->copy.number};
 }
 
@@ -120,9 +121,9 @@ static void try_discard(struct cn_core *core)
 {
     size_t cursor = 0;
     const struct cn_set_aside *aside;
-    while ((aside = map_next(&core->rescue.set_aside, &cursor, NULL)) != NULL)
+    while ((aside = map_next(&CN_RESCUE(core)->set_aside, &cursor, NULL)) != NULL)
         if (aside->copy.state == WIRE_COPY_DISCARDING && !aside->is_undeletable)
-            core->rescue.job =
+            CN_RESCUE(core)->job =
                 (struct cn_rescue_job){.kind = CN_JOB_DISCARD, .to = aside->copy.number};
 }
 
@@ -130,7 +131,7 @@ static void try_discard(struct cn_core *core)
  * a discard, and begins again afterwards. */
 static bool is_job_over(const struct cn_core *core)
 {
-    const struct cn_rescue_job *job = &core->rescue.job;
+    const struct cn_rescue_job *job = &CN_RESCUE(core)->job;
     if (job->kind == CN_JOB_NONE || job->token > core->stored_token)
         return false;
     if (job->phase == CN_JOB_DONE)
@@ -138,16 +139,16 @@ static bool is_job_over(const struct cn_core *core)
     if (job->kind == CN_JOB_SPLIT &&
         !cn_needs_share_of(core, cn_chain_get(core, job->to), cn_chain_get(core, job->from)))
         return true;
-    return job->kind != CN_JOB_DISCARD && core->is_full && core->rescue.has_dirty;
+    return job->kind != CN_JOB_DISCARD && core->is_full && CN_RESCUE(core)->has_dirty;
 }
 
 static void end_job(struct cn_core *core)
 {
-    struct cn_rescue_job *job = &core->rescue.job;
+    struct cn_rescue_job *job = &CN_RESCUE(core)->job;
     if (job->kind != CN_JOB_DISCARD)
         reload(core, cn_chain_get(core, job->kind == CN_JOB_SPLIT ? job->to : job->from));
     *job = (struct cn_rescue_job){0};
-    core->rescue.is_look_due = true;
+    CN_RESCUE(core)->is_look_due = true;
 }
 
 static void note_blocked(const struct cn_core *core, struct cn_chain *chain)
@@ -162,13 +163,13 @@ static void note_blocked(const struct cn_core *core, struct cn_chain *chain)
 
 static void look_at(struct cn_core *core, struct cn_chain *chain)
 {
-    struct cn_rescue *rescue = &core->rescue;
+    struct cn_rescue *rescue = CN_RESCUE(core);
     struct wire_restart restart;
     if (chain->is_replaying)
         end_replay(core, chain);
-    if (chain->donor.wants_replay && is_at_rest(chain) && chain->is_complete)
+    if (CN_STALE_DONOR(chain)->wants_replay && is_at_rest(chain) && chain->is_complete)
         replay_for_head(core, chain);
-    chain->donor.wants_replay = false;
+    CN_STALE_DONOR(chain)->wants_replay = false;
     if (rescue->job.kind == CN_JOB_NONE)
         try_split(core, chain);
     if (rescue->job.kind == CN_JOB_NONE)
@@ -184,7 +185,7 @@ static void look_at(struct cn_core *core, struct cn_chain *chain)
 
 void cn_rescue_look(struct cn_core *core)
 {
-    struct cn_rescue *rescue = &core->rescue;
+    struct cn_rescue *rescue = CN_RESCUE(core);
     if (is_job_over(core))
         end_job(core);
     if (!rescue->is_look_due || core->chain_count == 0)
@@ -213,7 +214,7 @@ void cn_rescue_look(struct cn_core *core)
 
 static uint64_t job_due_us(const struct cn_core *core)
 {
-    const struct cn_rescue_job *job = &core->rescue.job;
+    const struct cn_rescue_job *job = &CN_RESCUE(core)->job;
     if (job->kind == CN_JOB_NONE || job->phase == CN_JOB_DONE || job->token > core->stored_token ||
         (core->is_full && job->kind != CN_JOB_DISCARD))
         return UINT64_MAX;
@@ -222,22 +223,22 @@ static uint64_t job_due_us(const struct cn_core *core)
 
 uint64_t cn_rescue_due_us(const struct cn_core *core)
 {
-    return core->rescue.has_dirty ? core->now_us : job_due_us(core);
+    return CN_RESCUE(core)->has_dirty ? core->now_us : job_due_us(core);
 }
 
 void cn_rescue_write(struct cn_core *core, struct cn_job_batch *out)
 {
-    struct cn_rescue_job *job = &core->rescue.job;
+    struct cn_rescue_job *job = &CN_RESCUE(core)->job;
     if (cn_rescue_due_us(core) > core->now_us)
         return;
     out->needs_sync = true;
     size_t cursor = 0;
     struct cn_set_aside *aside;
-    while (core->rescue.has_dirty &&
-           (aside = map_next(&core->rescue.set_aside, &cursor, NULL)) != NULL)
+    while (CN_RESCUE(core)->has_dirty &&
+           (aside = map_next(&CN_RESCUE(core)->set_aside, &cursor, NULL)) != NULL)
         if (aside->is_dirty)
             cn_set_aside_put(aside, out->batch);
-    core->rescue.has_dirty = false;
+    CN_RESCUE(core)->has_dirty = false;
     if (job_due_us(core) > core->now_us)
         return;
     job->token = out->token;
@@ -252,6 +253,6 @@ void cn_rescue_write(struct cn_core *core, struct cn_job_batch *out)
 
 bool cn_rescue_progress(const struct cn_core *core, struct wire_job *ret_job)
 {
-    *ret_job = (struct wire_job){.kind = WIRE_JOB_RESCUE, .position = core->rescue.job.token};
-    return core->rescue.job.kind != CN_JOB_NONE;
+    *ret_job = (struct wire_job){.kind = WIRE_JOB_RESCUE, .position = CN_RESCUE(core)->job.token};
+    return CN_RESCUE(core)->job.kind != CN_JOB_NONE;
 }

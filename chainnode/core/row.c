@@ -13,6 +13,7 @@
 #include "chainnode/core/state/map.h"
 #include "chainnode/core/state/membership.h"
 #include "chainnode/core/state/state.h"
+#include "chainnode/core/write/structs.h"
 
 static void row_from_wire(const struct wire_row *wire, struct cn_row *row)
 {
@@ -93,7 +94,7 @@ static void install_row(struct cn_core *core, const struct wire_row *row)
     if (row->epoch >= chain->epoch)
         cn_enter_epoch(core, chain);
     core->are_peers_stale = true;
-    core->rescue.is_look_due = true;
+    CN_RESCUE(core)->is_look_due = true;
 }
 
 void cn_recv_rows(struct cn_core *core, const struct wire_rows *rows)
@@ -342,10 +343,10 @@ void cn_recv_config(struct cn_core *core, const struct wire_message *message)
     core->chain_count = config->chain_count;
     core->chains_founded = config->chains_founded;
     core->chains_wanted = config->chains_wanted;
-    if (core->blocked_keys == NULL && config->blocked_keys.length > 0)
-        core->blocked_keys = mem_alloc(sizeof *core->blocked_keys);
-    if (core->blocked_keys != NULL)
-        blocked_keys_set(core->blocked_keys, config->blocked_keys);
+    if (CN_WRITERS(core)->blocked_keys == NULL && config->blocked_keys.length > 0)
+        CN_WRITERS(core)->blocked_keys = mem_alloc(sizeof *CN_WRITERS(core)->blocked_keys);
+    if (CN_WRITERS(core)->blocked_keys != NULL)
+        blocked_keys_set(CN_WRITERS(core)->blocked_keys, config->blocked_keys);
     for (uint32_t i = 0; i < core->pages_count; i++)
         install_page(core, &core->pages[i].u.config);
     install_page(core, config);
@@ -358,7 +359,7 @@ void cn_recv_config(struct cn_core *core, const struct wire_message *message)
     core->map_version = config->version;
     core->polls_due_us = 0; /* a bucket or its history may be gone */
     cn_lease_installed(core);
-    core->rescue.is_look_due = true;
+    CN_RESCUE(core)->is_look_due = true;
     core->is_beat_wanted = true;
     core->are_peers_stale = true;
     TRACE(&core->options.trace, "map %llu installed", (unsigned long long)core->map_version);

@@ -22,6 +22,7 @@
 #include "chainnode/core/replica/stored_map.h"
 #include "chainnode/core/replication/positions_send.h"
 #include "chainnode/core/reports/disk_health.h"
+#include "chainnode/core/reports/structs.h"
 #include "chainnode/core/rescue.h"
 #include "chainnode/core/resync/catch_up_target.h"
 #include "chainnode/core/resync/dispute.h"
@@ -123,15 +124,15 @@ static void apply(struct cn_core *core, struct cn_chain *chain, struct cn_entry 
     /* A new entry stops the node first: the fault may pass, and after the start it is inherited. */
     bool is_last_try =
         chain->role == CN_ROLE_SINGLE && entry->update.origin.lsn <= chain->inherited;
-    core->repair.may_skip = cn_repair_is_on(core) && (is_last_try || chain->is_replaying);
+    core->may_skip = cn_repair_is_on(core) && (is_last_try || chain->is_replaying);
     cn_apply(core, chain, entry, batch);
-    core->repair.may_skip = false;
+    core->may_skip = false;
     cn_lost_records_apply(core, chain, &entry->update, batch);
-    if (core->repair.has_skipped && cn_is_serving(chain))
+    if (core->has_skipped && cn_is_serving(chain))
         cn_unreadable(core, chain, true, ERR_CORRUPT);
-    else if (core->repair.has_skipped)
+    else if (core->has_skipped)
         chain->proof.is_rotten = chain->proof.is_lossy = true;
-    core->repair.has_skipped = false;
+    core->has_skipped = false;
     cn_key_log_applied(core, chain, entry, batch, from);
     if (chain->twin != NULL)
         cn_twin_note_takeover(chain->twin, entry);
@@ -194,9 +195,9 @@ static bool is_work_waiting(const struct cn_core *core)
 
 static void emit_batch(struct cn_core *core)
 {
-    if (core->stores_count == CN_STORES_MAX || !is_work_waiting(core))
+    if (CN_BATCHES(core)->stores_count == CN_STORES_MAX || !is_work_waiting(core))
         return;
-    struct cn_store *store = &core->stores[core->stores_count];
+    struct cn_store *store = &CN_BATCHES(core)->stores[CN_BATCHES(core)->stores_count];
     store->token = ++core->next_token;
     store->count = 0;
     /* With the map first: what a chain stores in an epoch is never on the disk without its row. */
@@ -220,7 +221,7 @@ static void emit_batch(struct cn_core *core)
         return;
     }
     store->since_us = core->now_us;
-    core->stores_count++;
+    CN_BATCHES(core)->stores_count++;
     struct cn_effect *effect = cn_effect_add(core, CN_EFFECT_STORE);
     effect->token = store->token;
     effect->batch = batch;
@@ -330,8 +331,8 @@ void cn_recv_stored(struct cn_core *core, const struct cn_event *event)
                     : "writing the disk failed: it is not used again");
         return;
     }
-    PRE(core->stores_count > 0 && core->stores[0].token == event->token);
-    struct cn_store store = core->stores[0];
+    PRE(CN_BATCHES(core)->stores_count > 0 && CN_BATCHES(core)->stores[0].token == event->token);
+    struct cn_store store = CN_BATCHES(core)->stores[0];
     cn_disk_stored(core, &store);
     core->stored_token = store.token;
     if (store.is_sync)
@@ -344,10 +345,10 @@ void cn_recv_stored(struct cn_core *core, const struct cn_event *event)
         core->founding_stored = store.founding;
         core->is_beat_wanted = true; /* new masters wait for it (R47) */
     }
-    core->stores_count--;
-    for (uint32_t i = 0; i < core->stores_count; i++)
-        core->stores[i] = core->stores[i + 1];
-    core->stores[core->stores_count] = (struct cn_store){0};
+    CN_BATCHES(core)->stores_count--;
+    for (uint32_t i = 0; i < CN_BATCHES(core)->stores_count; i++)
+        CN_BATCHES(core)->stores[i] = CN_BATCHES(core)->stores[i + 1];
+    CN_BATCHES(core)->stores[CN_BATCHES(core)->stores_count] = (struct cn_store){0};
     for (uint32_t i = 0; i < store.count; i++)
         chain_stored(core, &store.chains[i]);
     mem_free(store.chains);

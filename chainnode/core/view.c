@@ -3,12 +3,12 @@
 #include "chainnode/core/integrity/lost_records.h"
 #include "chainnode/core/replica/lease.h"
 #include "chainnode/core/replica/lineage.h"
+#include "chainnode/core/reports/structs.h"
 #include "chainnode/core/state/entry.h"
 #include "chainnode/core/state/losses.h"
 #include "chainnode/core/state/map.h"
 #include "chainnode/core/state/membership.h"
 #include "chainnode/core/state/state.h"
-#include "chainnode/core/types/cn_internal.h"
 
 /* Others serve the chain now, as the masters say, and this disk was no part of that, whatever the
  * incarnation: after a restart a row may wait for this very disk (R33), and an operator may be left
@@ -65,9 +65,10 @@ bool cn_core_view(const struct cn_core *core, uint32_t id, struct cn_chain_view 
         .is_syncing = chain->is_syncing,
         .is_damaged = chain->proof.is_rotten || cn_lacks_records(chain) || chain->lost.was_given_up,
         .is_others = is_others(core, chain),
-        .has_bad_chunks = chain->bad.count > 0 || chain->bad.is_overflowed,
-        .is_repairing = chain->bad.count > chain->bad.lost || is_repairing_records(chain),
-        .has_lost = chain->bad.lost > 0 || chain->lost.is_lost || has_open_loss,
+        .has_bad_chunks = CN_BAD_CHUNKS(chain)->count > 0 || CN_BAD_CHUNKS(chain)->is_overflowed,
+        .is_repairing =
+            CN_BAD_CHUNKS(chain)->count > CN_BAD_CHUNKS(chain)->lost || is_repairing_records(chain),
+        .has_lost = CN_BAD_CHUNKS(chain)->lost > 0 || chain->lost.is_lost || has_open_loss,
         .has_open_loss = has_open_loss,
         .is_giving_up = chain->content.is_loss_accepted || chain->lost.was_given_up,
         .is_restorable = chain->lost.is_restorable,
@@ -81,14 +82,14 @@ bool cn_core_view(const struct cn_core *core, uint32_t id, struct cn_chain_view 
 void cn_core_corruption(const struct cn_core *core, struct cn_corruption *ret_corruption)
 {
     *ret_corruption = (struct cn_corruption){.is_repaired_in_place = cn_repair_is_on(core),
-                                             .chunks_repaired = core->repair.chunks_repaired,
-                                             .records_repaired = core->repair.records_repaired};
-    LIST_FOREACH (link, &core->repair.chains) {
-        const struct cn_chain *chain = CONTAINER_OF(link, struct cn_chain, bad.link);
+                                             .chunks_repaired = CN_REPAIR(core)->chunks_repaired,
+                                             .records_repaired = CN_REPAIR(core)->records_repaired};
+    LIST_FOREACH (link, &CN_DAMAGE(core)->chains) {
+        const struct cn_chain *chain = CN_CHAIN_OF_BAD(link);
         if (!cn_is_serving(chain))
             continue;
-        ret_corruption->chunks += chain->bad.count;
-        ret_corruption->chunks_lost += chain->bad.lost;
+        ret_corruption->chunks += CN_BAD_CHUNKS(chain)->count;
+        ret_corruption->chunks_lost += CN_BAD_CHUNKS(chain)->lost;
         if (ret_corruption->chains_count < CN_CORRUPTION_CHAINS)
             ret_corruption->chains[ret_corruption->chains_count++] = chain->id;
     }
@@ -167,5 +168,5 @@ void cn_core_check(const struct cn_core *core)
         bytes += chain->bytes;
     }
     INVARIANT(bytes == core->bytes && core->write_window.bytes <= bytes);
-    INVARIANT(core->stores_count <= CN_STORES_MAX);
+    INVARIANT(CN_BATCHES(core)->stores_count <= CN_STORES_MAX);
 }

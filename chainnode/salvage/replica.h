@@ -6,6 +6,7 @@
 #ifndef CATENA_CHAINNODE_SALVAGE_REPLICA_H
 #define CATENA_CHAINNODE_SALVAGE_REPLICA_H
 
+#include "chainnode/core/replica/structs.h"
 #include "chainnode/salvage/overlay.h"
 
 struct salvage_replica {

@@ -2,7 +2,7 @@
 #ifndef CATENA_CHAINNODE_SALVAGE_TYPES_H
 #define CATENA_CHAINNODE_SALVAGE_TYPES_H
 
-#include "chainnode/core/types/cn_internal.h"
+#include "chainnode/core/chunks/structs.h"
 
 /* The store of one stopped node. It is only read. */
 struct salvage_store {

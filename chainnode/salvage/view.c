@@ -5,6 +5,7 @@
 #include "chainnode/core/format/gaps.h"
 #include "chainnode/core/format/rows_codec.h"
 #include "chainnode/core/format/rows_version.h"
+#include "chainnode/core/replica/structs.h"
 #include "placement/placement.h"
 #include "wire/version_id.h"
 

@@ -3,6 +3,7 @@
 
 #include "chainnode/core/reports/chain_report.h"
 #include "chainnode/core/state/state.h"
+#include "chainnode/core/structs.h"
 #include "tests/model/chain.h"
 #include "tests/model/mix.h"
 
@@ -135,7 +136,7 @@ static bool step(struct node *node, struct cn_event *event, struct wire_beat_rep
     event->wall_ms = 1;
     cn_core_step(node->core, event, &effects);
     cn_core_check(node->core);
-    node->core->next_beat_us = FAR_US; /* beats and idle rounds are choices */
+    CN_HEARTBEAT(node->core)->next_beat_us = FAR_US; /* beats and idle rounds are choices */
     node->core->next_idle_us = FAR_US;
     node->core->map_due_us = FAR_US; /* with the next batch */
     struct cn_chain *chain = node_chain(node->id);
@@ -229,7 +230,7 @@ void node_idle(uint32_t id)
 void node_beat(uint32_t id)
 {
     unsigned before = heap_enter(id);
-    nodes[id]->core->next_beat_us = 0;
+    CN_HEARTBEAT(nodes[id]->core)->next_beat_us = 0;
     struct cn_event event = {.kind = CN_EVENT_TICK};
     node_event(id, &event);
     heap_return(before);

@@ -1,5 +1,5 @@
 # Style is a test (CONTRIBUTING.md). Each script prints what is wrong, where, and what to write instead.
-foreach(check layers circles headers_alone format banned files docs limits rules compose self_test)
+foreach(check layers circles floors headers_alone format banned files docs limits rules compose self_test)
   add_test(NAME style_${check}
            COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/${check}.sh
            WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})

@@ -30,7 +30,7 @@ fresh() {
 }
 
 fresh
-for check in layers circles headers_alone banned files docs limits; do
+for check in layers circles floors headers_alone banned files docs limits; do
     (cd "$tree" && "tests/style/$check.sh") || {
         echo "$check.sh refuses a clean tree"
         bad=1
@@ -101,6 +101,28 @@ folders() {
 }
 folders upper lower || { echo "circles.sh refuses folders in order" && bad=1; }
 ! folders lower upper || { echo "circles.sh does not notice a call into a higher folder" && bad=1; }
+
+# sees FROM TO: a file of one folder of the node's core includes the state of another.
+sees() {
+    fresh
+    mkdir -p "$tree"/chainnode/core/{upper,lower}
+    touch "$tree"/chainnode/core/{upper,lower}/{a.c,structs.h}
+    echo "#include \"chainnode/core/$2/structs.h\"" >"$tree/chainnode/core/$1/a.c"
+    printf '%s\n' "| floor | files |" '|---|---|' '| upper/ | a, structs |' '| lower/ | a, structs |' '' >"$tree/chainnode/core/README.md"
+    (cd "$tree" && tests/style/circles.sh chainnode/core >/dev/null 2>&1)
+}
+sees upper lower || { echo "circles.sh refuses the state of a lower floor" && bad=1; }
+! sees lower upper || { echo "circles.sh does not notice the state of a higher floor" && bad=1; }
+
+floor() { printf '%s\n' "struct cn_core_$1 {" "${@:3}" "    struct $2 below;" '};'; }
+stack=$(floor a cn_core && floor top cn_core_a && echo '#define CN_A(core) CN_CORE_FLOOR(a, core)')
+fresh
+mkdir -p "$tree/chainnode/core" && echo "$stack" >"$tree/chainnode/core/structs.h"
+(cd "$tree" && tests/style/floors.sh) || { echo "floors.sh refuses one stack" && bad=1; }
+plant floors chainnode/core/structs.h "$(floor a cn_core && floor b cn_core && floor top cn_core_a && floor b_top cn_core_b)"
+plant floors chainnode/core/structs.h "$(floor a cn_core)"
+plant floors chainnode/core/structs.h "$(floor top cn_core '    int before;')"
+plant floors chainnode/core/structs.h "$stack" '#define CN_B(core) CN_CORE_FLOOR(b, core)'
 
 fresh
 mkdir -p "$tree/base" && touch "$tree"/base/file_{1..33}.c

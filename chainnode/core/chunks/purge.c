@@ -51,7 +51,7 @@ static void forget(struct list_node *purges, uint32_t chain)
 void cn_purges_forget(struct cn_core *core, uint32_t chain)
 {
     forget(&core->purges, chain);
-    forget(&core->coding.held_purges, chain);
+    forget(&core->held_purges, chain);
 }
 
 static void revoke_in(struct list_node *purges, uint32_t chain, const struct cn_object_state *value,
@@ -73,7 +73,7 @@ void cn_purges_revoke(struct cn_core *core, uint32_t chain, const struct cn_obje
                       struct kv_batch *batch)
 {
     revoke_in(&core->purges, chain, value, batch);
-    revoke_in(&core->coding.held_purges, chain, value, batch);
+    revoke_in(&core->held_purges, chain, value, batch);
 }
 
 void cn_purge_resume(struct cn_core *core, struct cn_purge *purge)
@@ -85,7 +85,7 @@ void cn_purge_resume(struct cn_core *core, struct cn_purge *purge)
 
 void cn_purges_free(struct cn_core *core)
 {
-    LIST_FOREACH_SAFE (node, &core->coding.held_purges)
+    LIST_FOREACH_SAFE (node, &core->held_purges)
         cn_purge_resume(core, CONTAINER_OF(node, struct cn_purge, node));
     LIST_FOREACH_SAFE (node, &core->purges) {
         list_remove(node);
@@ -166,7 +166,7 @@ void cn_purge_write(struct cn_core *core, struct cn_job_batch *out)
             continue;
         }
         if (cn_purge_is_held(core, purge)) {
-            list_append(&core->coding.held_purges, &purge->node);
+            list_append(&core->held_purges, &purge->node);
             continue;
         }
         if (!is_open_again(core, purge))

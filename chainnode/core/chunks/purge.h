@@ -3,7 +3,7 @@
 #ifndef CATENA_CHAINNODE_CORE_PURGE_H
 #define CATENA_CHAINNODE_CORE_PURGE_H
 
-#include "chainnode/core/types/cn_internal.h"
+#include "chainnode/core/chunks/structs.h"
 
 /* `lsn` is that of the entry that released the upload. */
 void cn_purge_add(struct cn_core *core, uint32_t chain, struct id128 id, uint64_t lsn);

@@ -14,7 +14,7 @@
 #ifndef CATENA_CHAINNODE_CORE_CHUNKS_REFERENCES_H
 #define CATENA_CHAINNODE_CORE_CHUNKS_REFERENCES_H
 
-#include "chainnode/core/types/cn_internal.h"
+#include "chainnode/core/chunks/structs.h"
 
 /* The first `count` chunks of an upload. */
 struct cn_reference {

@@ -8,7 +8,7 @@
 #ifndef CATENA_CHAINNODE_CORE_CHUNKS_RELEASE_H
 #define CATENA_CHAINNODE_CORE_CHUNKS_RELEASE_H
 
-#include "chainnode/core/types/cn_internal.h"
+#include "chainnode/core/chunks/structs.h"
 
 /* `update` is being applied in `batch`, and drops the last reference. `upload` may be none. */
 void cn_release_upload(struct cn_core *core, const struct cn_update *update, struct id128 upload,

@@ -2,7 +2,7 @@
 #ifndef CATENA_CHAINNODE_CORE_UPLOAD_STATE_H
 #define CATENA_CHAINNODE_CORE_UPLOAD_STATE_H
 
-#include "chainnode/core/types/cn_internal.h"
+#include "chainnode/core/chunks/structs.h"
 
 /* An upload as the client that publishes it describes it. */
 struct cn_staged {

@@ -2,6 +2,7 @@
 
 #include "chainnode/core/chunks/purge.h"
 #include "chainnode/core/chunks/release.h"
+#include "chainnode/core/chunks/structs.h"
 #include "chainnode/core/chunks/upload_owner.h"
 #include "chainnode/core/fragment/send.h"
 #include "chainnode/core/objects/object.h"
@@ -45,7 +46,7 @@ static void kill_released(struct cn_core *core, struct cn_chain *chain, struct i
         is_checked = true;
         cn_attempt_kill(core, chain, CN_CODING_CODED, &attempt);
     }
-    core->coding.coder->work += search_work; /* only now, so that one search serves many runs */
+    core->coder->work += search_work; /* only now, so that one search serves many runs */
     enum err err = kv_scan_end(&records);
     if (err != ERR_OK)
         cn_unreadable(core, chain, true, err);
@@ -53,8 +54,8 @@ static void kill_released(struct cn_core *core, struct cn_chain *chain, struct i
 
 void cn_cleanup_purges(struct cn_core *core)
 {
-    struct cn_coder *coder = core->coding.coder;
-    struct list_node *held = &core->coding.held_purges;
+    struct cn_coder *coder = core->coder;
+    struct list_node *held = &core->held_purges;
     while (!list_is_empty(held) && coder->work < CN_CODING_ROUND_WORK) {
         struct cn_purge *purge = CONTAINER_OF(list_first(held), struct cn_purge, node);
         struct cn_chain *chain = cn_chain_get(core, purge->chain);
@@ -107,7 +108,7 @@ static enum err pursue(struct cn_core *core, struct cn_deletion *deletion)
 
 void cn_deletions_step(struct cn_core *core)
 {
-    struct cn_coder *coder = core->coding.coder;
+    struct cn_coder *coder = core->coder;
     for (unsigned i = 0; coder->deletions_count > 0 && i < CN_DELETIONS_MAX; i++) {
         struct cn_deletion *deletion = &coder->deletions[i];
         enum err err = deletion->head == NULL ? ERR_BUSY : pursue(core, deletion);
@@ -124,7 +125,7 @@ void cn_deletions_step(struct cn_core *core)
 void cn_deletion_confirmed(struct cn_core *core, const struct wire_fragment_done *done)
 {
     for (unsigned i = 0; i < CN_DELETIONS_MAX && done->err == ERR_OK; i++) {
-        struct cn_deletion *deletion = &core->coding.coder->deletions[i];
+        struct cn_deletion *deletion = &core->coder->deletions[i];
         struct wire_stripe stripe = cn_attempt_stripe(&deletion->attempt, 0);
         if (deletion->request.number == done->request &&
             wire_stripe_same_attempt(&stripe, &done->stripe))
@@ -134,7 +135,7 @@ void cn_deletion_confirmed(struct cn_core *core, const struct wire_fragment_done
 
 void cn_deletions_cancel(struct cn_core *core, const struct cn_coding_head *head)
 {
-    struct cn_coder *coder = core->coding.coder;
+    struct cn_coder *coder = core->coder;
     for (unsigned i = 0; i < CN_DELETIONS_MAX; i++)
         if (coder->deletions[i].head == head)
             end_deletion(coder, &coder->deletions[i]);
@@ -145,7 +146,7 @@ static void begin_deletion(struct cn_core *core, struct cn_coding_head *head,
                            const struct cn_attempt *attempt, const struct wire_group *group,
                            bool is_new)
 {
-    struct cn_coder *coder = core->coding.coder;
+    struct cn_coder *coder = core->coder;
     struct cn_deletion deletion = {.head = head,
                                    .attempt = *attempt,
                                    .request.number = cn_request_new(core),
@@ -232,7 +233,7 @@ static enum err visit_dead(struct cn_core *core, struct cn_coding_head *head,
 
 static bool may_go_on(const struct cn_core *core, const struct cn_chain *chain)
 {
-    return core->coding.coder->deletions_count < CN_DELETIONS_MAX && cn_coder_may_work(core, chain);
+    return core->coder->deletions_count < CN_DELETIONS_MAX && cn_coder_may_work(core, chain);
 }
 
 /* ERR_BUSY: the walk pauses. */
@@ -241,7 +242,7 @@ static enum err visit(struct cn_core *core, struct cn_coding_head *head,
 {
     if (!may_go_on(core, head->chain))
         return ERR_BUSY;
-    core->coding.coder->work += CN_SEEK_WORK;
+    core->coder->work += CN_SEEK_WORK;
     cn_walk_pass(&head->cleanup, records->key);
     if (!cn_coder_may_use(core, head->chain, records->key) ||
         cn_coder_is_running(head->chain, attempt->begun))
@@ -265,7 +266,7 @@ void cn_cleanup_records(struct cn_core *core, struct cn_coding_head *head)
     struct cn_attempt attempt;
     while (cn_attempts_next(&records, &attempt))
         records.err = visit(core, head, &attempt, &records);
-    core->coding.coder->work += CN_SEEK_WORK;
+    core->coder->work += CN_SEEK_WORK;
     enum err err = kv_scan_end(&records);
     if (err == ERR_OK) {
         walk->cursor.length = 0;

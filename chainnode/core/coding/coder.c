@@ -1,5 +1,6 @@
 #include "chainnode/core/coding/coder.h"
 
+#include "chainnode/core/coding/structs.h"
 #include "chainnode/core/format/key_list.h"
 #include "chainnode/core/state/index.h"
 #include "chainnode/core/state/keys.h"
@@ -31,7 +32,7 @@ bool cn_coder_may_order(const struct cn_core *core, const struct cn_chain *chain
 
 bool cn_coder_may_work(const struct cn_core *core, const struct cn_chain *chain)
 {
-    return core->coding.coder->work < CN_CODING_ROUND_WORK && cn_coder_may_order(core, chain);
+    return core->coder->work < CN_CODING_ROUND_WORK && cn_coder_may_order(core, chain);
 }
 
 bool cn_coder_may_use(const struct cn_core *core, const struct cn_chain *chain, struct slice key)
@@ -60,13 +61,13 @@ bool cn_may_be_set_aside(const struct cn_core *core, const struct cn_chain *chai
                          struct origin attempt)
 {
     return cn_is_restarted_since(chain, attempt) &&
-           core->coding.rescued_version < chain->row.version;
+           CN_FRAGMENT_STATE(core)->rescued_version < chain->row.version;
 }
 
 void cn_coder_wake(struct cn_core *core, uint64_t due_us)
 {
-    if (due_us < core->coding.due_us)
-        core->coding.due_us = due_us;
+    if (due_us < CN_CODING(core)->due_us)
+        CN_CODING(core)->due_us = due_us;
 }
 
 /* ---- attempts ---- */
@@ -77,7 +78,7 @@ void cn_attempt_order(struct cn_core *core, struct cn_chain *chain, enum cn_codi
     struct cn_key key = cn_key_attempt(chain->id, kind, attempt);
     cn_admit_coding_record(core, chain, cn_key_slice(&key),
                            value == NULL ? NULL : cn_coding_value_encode(value));
-    core->coding.coder->work += CN_SEEK_WORK;
+    core->coder->work += CN_SEEK_WORK;
 }
 
 void cn_attempt_kill(struct cn_core *core, struct cn_chain *chain, enum cn_coding_kind kind,

@@ -4,6 +4,7 @@
 #include "chainnode/core/chunks/release.h"
 #include "chainnode/core/coding/run.h"
 #include "chainnode/core/fragment/fetch.h"
+#include "chainnode/core/objects/structs.h"
 #include "chainnode/core/write/admission.h"
 
 /* A replica that is away has stubs, and the chain may yet be restarted from it (R62). */
@@ -28,7 +29,7 @@ void cn_decode_begin(struct cn_core *core, struct cn_coding_task *task,
         struct wire_stub stub;
         if (cn_chunk_form_of(&core->kv, name, &stub) == CN_CHUNK_BYTES)
             task->deferred |= bit_of(name.index);
-        core->coding.coder->work++;
+        core->coder->work++;
     }
     cn_attempt_trace(core, task->chain, &task->attempt, "is being decoded");
     cn_run_begin(task, CN_TASK_DECODING, buf_copy(coded->value.items));

@@ -43,7 +43,7 @@ bool cn_encode_begin(struct cn_core *core, struct cn_coding_task *task, uint32_t
 static struct cn_task_stripe *find_stripe(const struct cn_core *core, uint64_t request,
                                           struct cn_coding_task **ret_task)
 {
-    LIST_FOREACH (link, &core->coding.coder->tasks) {
+    LIST_FOREACH (link, &core->coder->tasks) {
         *ret_task = CONTAINER_OF(link, struct cn_coding_task, link);
         for (unsigned i = 0; i < CN_TASK_STRIPES_MAX; i++)
             if (request != 0 && (*ret_task)->stripes[i].request.number == request)
@@ -56,7 +56,7 @@ static void encoded(struct cn_core *core, const struct cn_work *work)
 {
     struct cn_coding_task *task = NULL;
     struct cn_task_stripe *stripe = find_stripe(core, work->token, &task);
-    core->coding.coder->encodings--;
+    core->coder->encodings--;
     if (stripe == NULL)
         return;
     if (work->err == ERR_CORRUPT)
@@ -83,7 +83,7 @@ static void submit(struct cn_core *core, const struct cn_coding_task *task,
     work->token = stripe->request.number;
     work->stub.stripe = cn_attempt_stripe(&task->attempt, stripe->index);
     work->stub.shape = task->attempt.shape;
-    core->coding.coder->encodings++;
+    core->coder->encodings++;
 }
 
 void cn_encode_confirmed(struct cn_core *core, const struct wire_fragment_done *done)
@@ -105,7 +105,7 @@ void cn_encode_confirmed(struct cn_core *core, const struct wire_fragment_done *
     size_t offset = stub.length * (stripe->index - task->attempt.first);
     INVARIANT(offset + stub.length <= task->stubs->length);
     memcpy(task->stubs->data + offset, stub.data, stub.length);
-    struct cn_coder *coder = core->coding.coder;
+    struct cn_coder *coder = core->coder;
     coder->put_latency_us = ((7 * coder->put_latency_us) + core->now_us - stripe->begun_us) / 8;
     cn_run_stripe_done(core, task, stripe);
 }
@@ -117,7 +117,7 @@ static bool send_fragments(struct cn_core *core, const struct wire_group *group,
     if (stripe->request.awaited == 0)
         return true;
     /* If the holders' disks are saturated, all answers are slow, and copies would only add load. */
-    uint64_t least_us = 2 * core->coding.coder->put_latency_us;
+    uint64_t least_us = 2 * core->coder->put_latency_us;
     enum err err = cn_holder_request_poll(core, group, &stripe->request, PUT_TRIES,
                                           least_us < PUT_WAIT_US_MAX ? least_us : PUT_WAIT_US_MAX);
     for (uint32_t slot = 0; err == ERR_OK && slot < group->slots_count; slot++)

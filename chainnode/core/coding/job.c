@@ -21,21 +21,21 @@ static uint64_t newest_policy(const struct cn_core *core)
 
 void cn_coding_follow_map(struct cn_core *core)
 {
-    struct cn_coding *coding = &core->coding;
+    struct cn_coding *coding = CN_CODING(core);
     if (coding->changes == core->groups.changes)
         return;
     coding->changes = core->groups.changes;
     uint64_t version = newest_policy(core);
-    if (coding->coder == NULL) {
-        if (version == 0 && core->groups.by_id.count == 0 && list_is_empty(&coding->held_purges))
+    if (core->coder == NULL) {
+        if (version == 0 && core->groups.by_id.count == 0 && list_is_empty(&core->held_purges))
             return;
-        coding->coder = mem_calloc(1, sizeof *coding->coder);
-        list_init(&coding->coder->heads);
-        list_init(&coding->coder->tasks);
+        core->coder = mem_calloc(1, sizeof *core->coder);
+        list_init(&core->coder->heads);
+        list_init(&core->coder->tasks);
     }
-    coding->coder->policy_version = version;
-    coding->coder->round_us = core->now_us;
-    LIST_FOREACH (link, &coding->coder->heads) { /* what has failed may work now */
+    core->coder->policy_version = version;
+    core->coder->round_us = core->now_us;
+    LIST_FOREACH (link, &core->coder->heads) { /* what has failed may work now */
         struct cn_coding_head *head = CONTAINER_OF(link, struct cn_coding_head, link);
         head->queue.again_us = head->cleanup.again_us = head->figures.stale_us = 0;
     }
@@ -49,7 +49,7 @@ static void add_new_heads(struct cn_core *core)
             continue;
         chain->coding.head = mem_calloc(1, sizeof *chain->coding.head);
         chain->coding.head->chain = chain;
-        list_append(&core->coding.coder->heads, &chain->coding.head->link);
+        list_append(&core->coder->heads, &chain->coding.head->link);
     }
 }
 
@@ -70,7 +70,7 @@ void cn_coding_end_epoch(struct cn_core *core, struct cn_chain *chain)
 /* A chain that has done something goes to the end of the line. */
 static void take_turns(struct cn_core *core)
 {
-    struct cn_coder *coder = core->coding.coder;
+    struct cn_coder *coder = core->coder;
     const struct list_node *last = list_last(&coder->heads);
     LIST_FOREACH_SAFE (link, &coder->heads) {
         struct cn_coding_head *head = CONTAINER_OF(link, struct cn_coding_head, link);
@@ -89,7 +89,7 @@ static void take_turns(struct cn_core *core)
 
 static void run_round(struct cn_core *core)
 {
-    struct cn_coder *coder = core->coding.coder;
+    struct cn_coder *coder = core->coder;
     add_new_heads(core);
     coder->work = 0;
     cn_cleanup_purges(core);
@@ -103,8 +103,8 @@ static void run_round(struct cn_core *core)
 
 void cn_coding_work(struct cn_core *core)
 {
-    struct cn_coder *coder = core->coding.coder;
-    core->coding.due_us = UINT64_MAX;
+    struct cn_coder *coder = core->coder;
+    CN_CODING(core)->due_us = UINT64_MAX;
     coder->work = 0;
     LIST_FOREACH_SAFE (link, &coder->tasks)
         cn_task_step(core, CONTAINER_OF(link, struct cn_coding_task, link));
@@ -118,7 +118,7 @@ void cn_coding_work(struct cn_core *core)
 
 void cn_recv_fragment_done(struct cn_core *core, const struct wire_fragment_done *done)
 {
-    if (core->coding.coder == NULL || done->slot >= BOUND_FRAGMENTS)
+    if (core->coder == NULL || done->slot >= BOUND_FRAGMENTS)
         core->dropped++;
     else if (done->is_deletion)
         cn_deletion_confirmed(core, done);
@@ -129,5 +129,5 @@ void cn_recv_fragment_done(struct cn_core *core, const struct wire_fragment_done
 void cn_coding_free(struct cn_core *core)
 {
     cn_lost_stripes_free(core);
-    mem_free(core->coding.coder);
+    mem_free(core->coder);
 }

@@ -2,18 +2,18 @@
 #ifndef CATENA_CHAINNODE_CORE_CODING_JOB_H
 #define CATENA_CHAINNODE_CORE_CODING_JOB_H
 
-#include "chainnode/core/types/cn_internal.h"
+#include "chainnode/core/coding/structs.h"
 
 static inline uint64_t cn_coding_due_us(const struct cn_core *core)
 {
-    return core->coding.due_us;
+    return CN_CODING(core)->due_us;
 }
 
 void cn_coding_work(struct cn_core *core);
 
 static inline void cn_coding_step(struct cn_core *core)
 {
-    if (core->coding.coder != NULL)
+    if (core->coder != NULL)
         cn_coding_work(core);
 }
 

@@ -6,6 +6,7 @@
 #include "chainnode/core/integrity/counts.h"
 #include "chainnode/core/integrity/lost_records.h"
 #include "chainnode/core/integrity/proof.h"
+#include "chainnode/core/integrity/structs.h"
 #include "chainnode/core/objects/coding_queue.h"
 #include "chainnode/core/objects/object.h"
 #include "chainnode/core/replica/rotten.h"
@@ -57,7 +58,7 @@ static enum err visit(struct cn_core *core, struct cn_chain *chain,
         return ERR_CORRUPT;
     bool is_owner = (state.kind & CN_VERSION_SHOWN) == 0 && cn_value_has_chunks(&state) &&
                     cn_has_key(core, chain, key.bucket, key.name);
-    core->coding.coder->work += is_owner ? CN_SEEK_WORK + state.part_count : 1;
+    core->coder->work += is_owner ? CN_SEEK_WORK + state.part_count : 1;
     /* After a restart, stubs may have no record (R64), and only a task looks at the chunks. */
     if (is_owner &&
         ((policy->k != 0 && state.size >= policy->min_bytes) || chain->row.restarts_count > 0 ||
@@ -75,8 +76,9 @@ static enum err visit(struct cn_core *core, struct cn_chain *chain,
 static uint64_t count_of(const struct cn_core *core, const struct cn_chain *chain, uint64_t range)
 {
     struct cn_count_row count;
-    return chain->counts.id != 0 && cn_counts_get(core, chain, range, &count) == ERR_OK ? count.rows
-                                                                                        : 0;
+    return CN_COUNTS(chain)->id != 0 && cn_counts_get(core, chain, range, &count) == ERR_OK
+               ? count.rows
+               : 0;
 }
 
 /* The fewest records that a scan to the end of the chain's key space has to return (R46), if it
@@ -122,7 +124,7 @@ static enum err walk_range(struct cn_core *core, struct cn_chain *chain,
             records.err = ERR_BUSY;
         }
     }
-    core->coding.coder->work += CN_SEEK_WORK;
+    core->coder->work += CN_SEEK_WORK;
     enum err err = kv_scan_end(&records);
     /* A batch that was stored meanwhile may have deleted records. */
     bool is_short = seen < expected && seen < records_expected(core, chain, range, is_resumed);
@@ -148,7 +150,7 @@ static enum err walk_bucket(struct cn_core *core, struct cn_chain *chain,
     else if (err != ERR_BUSY)
         return err;
     order_pass(core, chain, pass);
-    core->coding.coder->position++;
+    core->coder->position++;
     return ERR_OK;
 }
 
@@ -182,7 +184,7 @@ static void repeat_after_repair(struct cn_core *core, struct cn_coding_head *hea
 
 void cn_pass_step(struct cn_core *core, struct cn_coding_head *head)
 {
-    struct cn_coder *coder = core->coding.coder;
+    struct cn_coder *coder = core->coder;
     struct cn_chain *chain = head->chain;
     repeat_if_missed(core, head);
     repeat_after_repair(core, head);

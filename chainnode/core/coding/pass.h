@@ -7,7 +7,7 @@
 
 static inline bool cn_pass_is_due(const struct cn_core *core, const struct cn_coding_head *head)
 {
-    return head->passed_version < core->coding.coder->policy_version;
+    return head->passed_version < core->coder->policy_version;
 }
 
 void cn_pass_step(struct cn_core *core, struct cn_coding_head *head);

@@ -3,6 +3,7 @@
 #include "chainnode/core/coding/pass.h"
 #include "chainnode/core/format/rows_sum.h"
 #include "chainnode/core/integrity/counts.h"
+#include "chainnode/core/integrity/structs.h"
 #include "chainnode/core/objects/coding_queue.h"
 #include "chainnode/core/replica/group_map.h"
 #include "chainnode/core/replica/lineage.h"
@@ -54,7 +55,7 @@ static bool are_counts_stored(const struct cn_core *core, const struct cn_chain 
 {
     struct cn_count_row stored;
     struct cn_count_row newest;
-    if (chain->counts.id == 0)
+    if (CN_COUNTS(chain)->id == 0)
         return chain->content.sum.rows == 0 && !chain->content.is_relative;
     return cn_counts_get(core, chain, CN_CODING_PASS_BUCKET, &stored) == ERR_OK &&
            cn_counts_newest(core, chain, CN_CODING_PASS_BUCKET, &newest) == ERR_OK &&
@@ -92,7 +93,7 @@ static void read_figures(struct cn_core *core, struct cn_coding_head *head, unsi
             records.err = ERR_CORRUPT;
             break;
         }
-        if (row.counts != chain->counts.id)
+        if (row.counts != CN_COUNTS(chain)->id)
             continue;
         struct cn_coding_count count = {bytes_get_u64(records.key.data + from.length - 8),
                                         row.bytes};
@@ -183,7 +184,7 @@ static void add_chain(struct totals *totals, const struct cn_coding_figures *fig
 
 void cn_coder_report(struct cn_core *core)
 {
-    struct wire_coding_report *report = core->coding.coder == NULL ? NULL : cn_coding_report(core);
+    struct wire_coding_report *report = core->coder == NULL ? NULL : cn_coding_report(core);
     if (report == NULL)
         return;
     struct totals totals = {
@@ -211,7 +212,7 @@ void cn_coder_report(struct cn_core *core)
     }
     report->buckets = totals.buckets;
     report->uses = totals.uses;
-    report->position = core->coding.coder->position;
+    report->position = core->coder->position;
     map_release(&totals.by_bucket);
     map_release(&totals.by_group);
 }

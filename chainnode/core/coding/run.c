@@ -16,15 +16,14 @@ enum {
 static bool yields_to_clients(const struct cn_core *core)
 {
     return core->groups.coding_rate == 0 &&
-           (core->now_us < core->pace.client_us + CLIENTS_ACTIVE_US ||
-            cn_links_are_contended(core));
+           (core->now_us < core->client_us + CLIENTS_ACTIVE_US || cn_links_are_contended(core));
 }
 
 /* Clients of a slow link pause for longer than CLIENTS_ACTIVE_US, and one full window of stripes
  * would then block that link for many seconds. */
 static bool sends_one_stripe(const struct cn_core *core)
 {
-    const struct cn_coder *coder = core->coding.coder;
+    const struct cn_coder *coder = core->coder;
     bool is_known_fast = coder->put_latency_us != 0 && coder->put_latency_us < SLOW_STRIPE_US;
     return yields_to_clients(core) ||
            (core->groups.coding_rate == 0 && cn_has_had_clients(core) && !is_known_fast);
@@ -37,7 +36,7 @@ static uint64_t stripe_bytes(const struct cn_coding_task *task)
 
 static bool take_allowance(struct cn_core *core, uint64_t bytes)
 {
-    struct cn_coder *coder = core->coding.coder;
+    struct cn_coder *coder = core->coder;
     if (coder->rate != core->groups.coding_rate) {
         coder->rate = core->groups.coding_rate;
         coder->resume_us = 0;
@@ -88,13 +87,13 @@ static void release_stripe(struct cn_core *core, const struct cn_coding_task *ta
         buf_unref(stripe->fragments[i]);
     cn_stripe_fetch_free(stripe->fetch);
     *stripe = (struct cn_task_stripe){0};
-    core->coding.coder->flying_bytes -= stripe_bytes(task);
+    core->coder->flying_bytes -= stripe_bytes(task);
 }
 
 void cn_run_stripe_done(struct cn_core *core, struct cn_coding_task *task,
                         struct cn_task_stripe *stripe)
 {
-    struct cn_coder *coder = core->coding.coder;
+    struct cn_coder *coder = core->coder;
     if (yields_to_clients(core)) {
         uint64_t pause_us = PAUSE_FACTOR * (core->now_us - stripe->begun_us) * coder->flying_bytes /
                             BOUND_CHUNK_BYTES;

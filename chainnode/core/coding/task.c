@@ -1,6 +1,7 @@
 #include "chainnode/core/coding/task.h"
 
 #include "chainnode/core/chunks/release.h"
+#include "chainnode/core/chunks/structs.h"
 #include "chainnode/core/chunks/upload_owner.h"
 #include "chainnode/core/chunks/upload_state.h"
 #include "chainnode/core/coding/decode.h"
@@ -86,7 +87,7 @@ static uint32_t end_of_run(struct cn_core *core, const struct cn_coding_task *ta
     struct wire_stub stub;
     while (name.index < limit && cn_bad_find(task->chain, name.upload, name.index) == NULL &&
            cn_chunk_form_of(&core->kv, name, &stub) == CN_CHUNK_BYTES) {
-        core->coding.coder->work++;
+        core->coder->work++;
         if (++name.index % CN_RUN_CHUNKS_MAX == 0 ||
             name.index - task->span.first == core->options.run_chunks)
             break;
@@ -101,7 +102,7 @@ static bool is_referenced(struct cn_core *core, const struct cn_coding_task *tas
     struct cn_owner owner;
     return cn_upload_find_owner(core, task->chain, task->queued.bucket, task->value.key,
                                 (struct cn_reference){name.upload, name.index + 1}, &owner,
-                                &core->coding.coder->work);
+                                &core->coder->work);
 }
 
 /* No CODED record covers the chunks of the span before `limit`. */
@@ -141,7 +142,7 @@ static bool is_published(struct cn_core *core, const struct cn_chain *chain, str
 static void plan(struct cn_core *core, struct cn_coding_task *task)
 {
     struct cn_span *span = &task->span;
-    core->coding.coder->work += CN_SEEK_WORK;
+    core->coder->work += CN_SEEK_WORK;
     if (!is_published(core, task->chain, span->upload)) {
         span->first = span->end;
         return;
@@ -176,7 +177,7 @@ void cn_task_free(struct cn_core *core, struct cn_coding_task *task)
         return;
     abandon_run(core, task);
     task->chain->coding.head->task = NULL;
-    core->coding.coder->tasks_count--;
+    core->coder->tasks_count--;
     list_remove(&task->link);
     buf_unref(task->record);
     mem_free(task);
@@ -189,8 +190,8 @@ static void finish(struct cn_core *core, struct cn_coding_task *task)
         cn_walk_fail(core, &task->chain->coding.head->queue);
     } else {
         cn_admit_coding_record(core, task->chain, cn_key_slice(&key), NULL);
-        core->coding.coder->position++;
-        core->coding.coder->round_us = core->now_us;
+        core->coder->position++;
+        core->coder->round_us = core->now_us;
     }
     cn_task_free(core, task);
 }
@@ -330,8 +331,8 @@ static enum err begin(struct cn_core *core, struct cn_coding_head *head,
     task->wait_lsn = head->chain->applied.lsn;
     task->ready_us = core->now_us;
     head->task = task;
-    list_append(&core->coding.coder->tasks, &task->link);
-    core->coding.coder->tasks_count++;
+    list_append(&core->coder->tasks, &task->link);
+    core->coder->tasks_count++;
     cn_coder_wake(core, core->now_us);
     if (cn_coding_record_decode(buf_slice(task->record), &task->value, NULL))
         return ERR_BUSY;
@@ -346,7 +347,7 @@ static enum err visit(struct cn_core *core, struct cn_coding_head *head, struct 
     struct cn_queued queued;
     if (!cn_queued_key_decode(records->key, &queued))
         return ERR_CORRUPT;
-    core->coding.coder->work += CN_SEEK_WORK;
+    core->coder->work += CN_SEEK_WORK;
     if (switch_turn(core, head, &queued)) {
         kv_scan_seek(records, cn_key_slice(&walk->cursor));
         return ERR_OK;
@@ -380,7 +381,7 @@ void cn_task_find(struct cn_core *core, struct cn_coding_head *head)
     struct cn_coding_walk *walk = &head->queue;
     /* A failed attempt changes records too, which must not end the pause after it. */
     uint64_t changed_lsn = walk->has_failed ? 0 : chain->coding.changed_lsn;
-    if (head->task != NULL || core->coding.coder->tasks_count == CN_CODING_TASKS_MAX ||
+    if (head->task != NULL || core->coder->tasks_count == CN_CODING_TASKS_MAX ||
         !cn_coder_may_work(core, chain) ||
         !cn_walk_resume(core, chain, walk, CN_CODING_QUEUED, changed_lsn))
         return;
@@ -390,7 +391,7 @@ void cn_task_find(struct cn_core *core, struct cn_coding_head *head)
         kv_scan_begin(&core->kv, CN_FAMILY_OBJECTS, cn_key_slice(&from), cn_key_slice(&to));
     while (kv_scan_next(&records))
         records.err = cn_coder_may_work(core, chain) ? visit(core, head, &records) : ERR_BUSY;
-    core->coding.coder->work += CN_SEEK_WORK;
+    core->coder->work += CN_SEEK_WORK;
     enum err err = kv_scan_end(&records);
     if (err == ERR_OK)
         end_lap(core, head);

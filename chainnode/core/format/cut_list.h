@@ -5,7 +5,7 @@
 #ifndef CATENA_CHAINNODE_CORE_FORMAT_CUT_LIST_H
 #define CATENA_CHAINNODE_CORE_FORMAT_CUT_LIST_H
 
-#include "chainnode/core/snapshot/structs.h"
+#include "chainnode/core/types/cn_rows.h"
 
 #define CN_CUT_LIST_NAME "cuts"
 
@@ -13,6 +13,12 @@ enum {
     CN_CUT_LIST_HEAD_BYTES = 2,
     CN_CUT_BYTES = 24,
     CN_CUTS_MAX = (BOUND_INLINE_BYTES - CN_CUT_LIST_HEAD_BYTES) / CN_CUT_BYTES,
+};
+
+/* Where a snapshot lies in one chain's log. All zero: there is none. */
+struct cn_cut {
+    uint64_t snapshot;
+    struct origin position;
 };
 
 struct cn_cut_list {

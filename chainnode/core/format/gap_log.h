@@ -3,7 +3,7 @@
 #ifndef CATENA_CHAINNODE_CORE_FORMAT_GAP_LOG_H
 #define CATENA_CHAINNODE_CORE_FORMAT_GAP_LOG_H
 
-#include "chainnode/core/repair/structs.h"
+#include "chainnode/core/types/soundness.h"
 
 /* Forgets everything. The log then knows of all changes after this position. */
 void cn_gap_log_begin(struct cn_gap_log *log, struct origin position);

@@ -7,7 +7,7 @@
 #ifndef CATENA_CHAINNODE_CORE_GAPS_H
 #define CATENA_CHAINNODE_CORE_GAPS_H
 
-#include "chainnode/core/repair/structs.h"
+#include "chainnode/core/types/soundness.h"
 
 /* Copies the keys. */
 void cn_gaps_add(struct cn_gaps *gaps, unsigned family, struct slice from, struct slice to,

@@ -14,7 +14,7 @@
 #define CATENA_CHAINNODE_CORE_FORMAT_LOSS_RECORD_H
 
 #include "base/kv.h"
-#include "chainnode/core/repair/structs.h"
+#include "chainnode/core/types/soundness.h"
 
 /* Bytes of records that one entry can carry beside the largest loss record. */
 enum { CN_LOSS_RECORDS_BYTES_MAX = BOUND_FRAME_PAYLOAD_BYTES - BOUND_INLINE_BYTES - 28 };

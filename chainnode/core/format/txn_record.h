@@ -2,7 +2,7 @@
 #ifndef CATENA_CHAINNODE_CORE_FORMAT_TXN_RECORD_H
 #define CATENA_CHAINNODE_CORE_FORMAT_TXN_RECORD_H
 
-#include "chainnode/core/transaction/structs.h"
+#include "chainnode/core/types/txn.h"
 
 struct buf *cn_txn_record_encode(const struct cn_txn_record *record);
 /* The slices of the result point into `value`; release its arrays. False: it is malformed. */

@@ -45,7 +45,7 @@ struct fetch {
 
 static struct fetch *find(const struct cn_core *core, uint64_t request)
 {
-    LIST_FOREACH (link, &core->fragments.fetches) {
+    LIST_FOREACH (link, &CN_FRAGMENT_STATE(core)->fetches) {
         struct fetch *fetch = CONTAINER_OF(link, struct fetch, link);
         if (fetch->request == request)
             return fetch;
@@ -105,7 +105,7 @@ static bool is_enough(const struct fetch *fetch, uint32_t slots)
 /* If disks or links are saturated, all answers are slow, and asking more would only add load. */
 static uint64_t first_wait_us(const struct cn_core *core)
 {
-    uint64_t wait_us = 3 * core->fragments.latency_us;
+    uint64_t wait_us = 3 * CN_FRAGMENT_STATE(core)->latency_us;
     if (wait_us < FIRST_WAIT_US_MIN)
         return FIRST_WAIT_US_MIN;
     return wait_us < FIRST_WAIT_US_MAX ? wait_us : FIRST_WAIT_US_MAX;
@@ -131,16 +131,16 @@ static void ask(struct cn_core *core, const struct fetch *fetch, struct source *
 
 static bool was_late(const struct cn_core *core, uint32_t node)
 {
-    for (size_t i = 0; i < ARRAY_COUNT(core->fragments.late_nodes); i++)
-        if (core->fragments.late_nodes[i] == node)
-            return core->now_us < core->fragments.late_until_us;
+    for (size_t i = 0; i < ARRAY_COUNT(CN_FRAGMENT_STATE(core)->late_nodes); i++)
+        if (CN_FRAGMENT_STATE(core)->late_nodes[i] == node)
+            return core->now_us < CN_FRAGMENT_STATE(core)->late_until_us;
     return false;
 }
 
 /* A holder with a slow disk or a cut link would otherwise delay every window of a rebuild. */
 static void note_late(struct cn_core *core, uint32_t node)
 {
-    struct cn_fragments *state = &core->fragments;
+    struct cn_fragments *state = CN_FRAGMENT_STATE(core);
     if (was_late(core, node))
         return;
     if (core->now_us >= state->late_until_us) {
@@ -194,16 +194,16 @@ static void advance(struct cn_core *core, struct fetch *fetch)
     fetch->result.may_return = __builtin_popcount(fetch->arrived | away) >= fetch->shape.data;
     if (due_us == UINT64_MAX)
         finish(fetch, is_any_away ? ERR_UNREACHABLE : ERR_NOT_FOUND, NULL);
-    else if (due_us < core->fragments.due_us)
-        core->fragments.due_us = due_us;
+    else if (due_us < CN_FRAGMENT_STATE(core)->due_us)
+        CN_FRAGMENT_STATE(core)->due_us = due_us;
 }
 
 void cn_fetches_tick(struct cn_core *core)
 {
-    if (core->now_us < core->fragments.due_us)
+    if (core->now_us < CN_FRAGMENT_STATE(core)->due_us)
         return;
-    core->fragments.due_us = UINT64_MAX;
-    LIST_FOREACH_SAFE (link, &core->fragments.fetches) {
+    CN_FRAGMENT_STATE(core)->due_us = UINT64_MAX;
+    LIST_FOREACH_SAFE (link, &CN_FRAGMENT_STATE(core)->fetches) {
         struct fetch *fetch = CONTAINER_OF(link, struct fetch, link);
         if (!fetch->is_decoding)
             advance(core, fetch);
@@ -248,8 +248,8 @@ void cn_recv_fragment(struct cn_core *core, const struct cn_event *event)
         return;
     source->state = SOURCE_ANSWERED;
     if (answer->err == ERR_OK) {
-        core->fragments.latency_us =
-            ((7 * core->fragments.latency_us) + core->now_us - source->asked_us) / 8;
+        CN_FRAGMENT_STATE(core)->latency_us =
+            ((7 * CN_FRAGMENT_STATE(core)->latency_us) + core->now_us - source->asked_us) / 8;
         take(fetch, answer, event->message->payload);
     } else if (answer->err == ERR_NOT_FOUND && source->is_complete) {
         fetch->result.is_partial = true;
@@ -328,7 +328,7 @@ static struct cn_stripe_fetch *begin(struct cn_core *core, const struct wire_str
     fetch->stripe = *stripe;
     fetch->slot = slot;
     fetch->request = cn_request_new(core);
-    list_append(&core->fragments.fetches, &fetch->link);
+    list_append(&CN_FRAGMENT_STATE(core)->fetches, &fetch->link);
     const struct wire_group *group = cn_group(core, stripe->group);
     if (group != NULL) {
         fetch->shape = (struct erasure_shape){group->k, group->m};

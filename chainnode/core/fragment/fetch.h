@@ -6,7 +6,7 @@
 #ifndef CATENA_CHAINNODE_CORE_FRAGMENT_FETCH_H
 #define CATENA_CHAINNODE_CORE_FRAGMENT_FETCH_H
 
-#include "chainnode/core/types/cn_internal.h"
+#include "chainnode/core/fragment/structs.h"
 #include "wire/stripe.h"
 
 enum { CN_WHOLE_CHUNK = UINT8_MAX };
@@ -37,7 +37,7 @@ void cn_recv_fragment(struct cn_core *core, const struct cn_event *event);
 /* For the table of jobs. */
 static inline uint64_t cn_fetches_due_us(const struct cn_core *core)
 {
-    return core->fragments.due_us;
+    return CN_FRAGMENT_STATE(core)->due_us;
 }
 void cn_fetches_tick(struct cn_core *core);
 

@@ -1,5 +1,6 @@
 #include "chainnode/core/fragment/send.h"
 
+#include "chainnode/core/fragment/structs.h"
 #include "chainnode/core/integrity/donor.h"
 #include "chainnode/core/state/effects.h"
 #include "chainnode/core/state/map.h"
@@ -13,7 +14,7 @@ struct own_message {
 
 uint64_t cn_request_new(struct cn_core *core)
 {
-    return (core->options.incarnation << INCARNATION_SHIFT) + ++core->fragments.requests;
+    return (core->options.incarnation << INCARNATION_SHIFT) + ++CN_FRAGMENT_STATE(core)->requests;
 }
 
 void cn_send_any(struct cn_core *core, uint32_t node, const struct wire_message *message)
@@ -21,8 +22,8 @@ void cn_send_any(struct cn_core *core, uint32_t node, const struct wire_message 
     if (node == core->options.node) {
         struct own_message *own = mem_alloc(sizeof *own);
         wire_message_copy(message, &own->message);
-        list_append(&core->fragments.loopback, &own->link);
-        core->fragments.due_us = core->now_us;
+        list_append(&CN_FRAGMENT_STATE(core)->loopback, &own->link);
+        CN_FRAGMENT_STATE(core)->due_us = core->now_us;
     } else if (cn_peer(core, node) != NULL) {
         cn_donor_connect(core, node);
         wire_message_copy(message, cn_send_node(core, node, message->type));
@@ -56,9 +57,9 @@ static void own_message_free(struct own_message *own)
 void cn_loopback_deliver(struct cn_core *core,
                          void (*receive)(struct cn_core *core, const struct cn_event *event))
 {
-    const struct list_node *last = list_last(&core->fragments.loopback);
+    const struct list_node *last = list_last(&CN_FRAGMENT_STATE(core)->loopback);
     for (bool is_done = last == NULL; !is_done;) {
-        struct list_node *link = list_first(&core->fragments.loopback);
+        struct list_node *link = list_first(&CN_FRAGMENT_STATE(core)->loopback);
         is_done = link == last;
         struct own_message *own = CONTAINER_OF(link, struct own_message, link);
         struct cn_event event = {.kind = CN_EVENT_RECEIVE_NODE,
@@ -74,6 +75,6 @@ void cn_loopback_deliver(struct cn_core *core,
 
 void cn_loopback_free(struct cn_core *core)
 {
-    LIST_FOREACH_SAFE (link, &core->fragments.loopback)
+    LIST_FOREACH_SAFE (link, &CN_FRAGMENT_STATE(core)->loopback)
         own_message_free(CONTAINER_OF(link, struct own_message, link));
 }

@@ -1,11 +1,8 @@
-/* The state of fragment/ and holder/. Data only. */
+/* The state of fragment/ and holder/. */
 #ifndef CATENA_CHAINNODE_CORE_FRAGMENT_STRUCTS_H
 #define CATENA_CHAINNODE_CORE_FRAGMENT_STRUCTS_H
 
-#include "base/list.h"
-#include "chainnode/core/cn_core.h"
-
-struct cn_holder;
+#include "chainnode/core/replica/structs.h"
 
 struct cn_fragments {
     struct list_node loopback; /* messages from this node to itself */
@@ -15,8 +12,13 @@ struct cn_fragments {
     uint64_t late_until_us;                      /* until then they are asked last */
     uint64_t latency_us;                         /* moving average, of the answers to fetches */
     uint64_t requests;                           /* issued by this process */
-    uint64_t map_at_start;    /* the version of the stored map that this process found */
-    struct cn_holder *holder; /* owned; NULL until the node knows of a group or a slot */
+    uint64_t rescued_version; /* what chain restarts lost up to this map is recovered (R100) */
 };
+
+struct cn_core_fragment {
+    struct cn_core_replica below;
+    struct cn_fragments fragments;
+};
+#define CN_FRAGMENT_STATE(core) (&CN_CORE_FLOOR(fragment, core)->fragments)
 
 #endif

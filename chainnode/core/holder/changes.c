@@ -71,7 +71,7 @@ bool cn_slot_changes_are_ready(const struct cn_holder *holder)
 
 struct cn_slot_change *cn_slot_change_done(const struct cn_core *core)
 {
-    const struct cn_holder *holder = core->fragments.holder;
+    const struct cn_holder *holder = core->holder;
     if (!list_is_empty(&holder->writing))
         return core->stored_token >= holder->token ? CHANGE_OF(holder->writing.next) : NULL;
     struct list_node *first = list_first(&holder->queued);

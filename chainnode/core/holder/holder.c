@@ -28,7 +28,7 @@ static void stop(struct cn_core *core, struct cn_slot *slot)
 
 void cn_holder_free(struct cn_core *core)
 {
-    struct cn_holder *holder = core->fragments.holder;
+    struct cn_holder *holder = core->holder;
     if (holder == NULL)
         return;
     LIST_FOREACH_SAFE (link, &holder->writing)
@@ -268,7 +268,7 @@ void cn_holder_report(struct cn_core *core)
 
 void cn_core_fragments(const struct cn_core *core, struct cn_fragment_counts *ret_counts)
 {
-    const struct cn_holder *holder = core->fragments.holder;
+    const struct cn_holder *holder = core->holder;
     *ret_counts = holder == NULL ? (struct cn_fragment_counts){0} : holder->counts;
     if (holder == NULL)
         return;

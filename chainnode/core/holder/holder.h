@@ -15,13 +15,13 @@ void cn_holder_run(struct cn_core *core);
 
 static inline bool cn_holder_is_needed(const struct cn_core *core)
 {
-    return core->fragments.holder != NULL || core->groups.by_id.count > 0;
+    return core->holder != NULL || core->groups.by_id.count > 0;
 }
 
 /* For the table of jobs. */
 static inline uint64_t cn_holder_due_us(const struct cn_core *core)
 {
-    return core->fragments.holder == NULL ? UINT64_MAX : core->fragments.holder->due_us;
+    return core->holder == NULL ? UINT64_MAX : core->holder->due_us;
 }
 
 static inline void cn_holder_step(struct cn_core *core)
@@ -32,7 +32,7 @@ static inline void cn_holder_step(struct cn_core *core)
 
 static inline bool cn_holder_has_writes(const struct cn_core *core)
 {
-    return core->fragments.holder != NULL && cn_slot_changes_are_ready(core->fragments.holder);
+    return core->holder != NULL && cn_slot_changes_are_ready(core->holder);
 }
 
 static inline void cn_holder_write(struct cn_core *core, struct cn_job_batch *out)

@@ -178,7 +178,7 @@ static uint64_t bytes_of(const struct cn_slot *slot, const struct tally *tally)
 
 bool cn_lost_history_is_stored(const struct cn_core *core, uint64_t chain)
 {
-    const struct cn_holder *holder = core->fragments.holder;
+    const struct cn_holder *holder = core->holder;
     if (holder == NULL)
         return false;
     LIST_FOREACH (link, &holder->slots) {

@@ -11,7 +11,7 @@ static enum err check_epoch(const struct cn_core *core, const struct wire_group 
                             uint64_t epoch)
 {
     /* A deposed leader can send a new process an older map than the last one has acted on. */
-    if (group == NULL || group->epoch < epoch || core->map_version < core->fragments.map_at_start)
+    if (group == NULL || group->epoch < epoch || core->map_version < core->map_at_start)
         return ERR_NOT_READY;
     return group->epoch > epoch ? ERR_WRONG_EPOCH : ERR_OK;
 }

@@ -5,15 +5,15 @@ enum { FORMAT = 1, AT_COUNT = 3, AT_BYTES = 11, AT_DIGESTS = 19, SUM_BYTES = 27 
 
 struct cn_holder *cn_holder(struct cn_core *core)
 {
-    if (core->fragments.holder != NULL)
-        return core->fragments.holder;
+    if (core->holder != NULL)
+        return core->holder;
     struct cn_holder *holder = mem_calloc(1, sizeof *holder);
     list_init(&holder->slots);
     list_init(&holder->queued);
     list_init(&holder->writing);
     list_init(&holder->tasks);
     holder->due_us = UINT64_MAX;
-    core->fragments.holder = holder;
+    core->holder = holder;
     return holder;
 }
 
@@ -35,7 +35,7 @@ bool cn_holder_is_due(struct cn_core *core, uint64_t due_us)
 
 struct cn_slot *cn_slot_find(const struct cn_core *core, uint64_t group, uint8_t number)
 {
-    const struct cn_holder *holder = core->fragments.holder;
+    const struct cn_holder *holder = core->holder;
     return holder == NULL || number >= BOUND_FRAGMENTS ? NULL
                                                        : map_get(&holder->by_group[number], group);
 }

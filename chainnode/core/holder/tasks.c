@@ -8,6 +8,7 @@
 #include "chainnode/core/holder/changes.h"
 #include "chainnode/core/holder/lost_history.h"
 #include "chainnode/core/replica/group_map.h"
+#include "chainnode/core/resync/structs.h"
 #include "chainnode/core/state/link.h"
 
 enum {
@@ -122,7 +123,8 @@ static bool may_skip(const struct cn_core *core, const struct cn_task *task)
 {
     const struct cn_stripe_fetch *fetch = task->fetch;
     const struct cn_chain *chain = cn_chain_of_stripe(core, &task->stripe);
-    bool is_rescued = chain != NULL && core->coding.rescued_version >= chain->row.version;
+    bool is_rescued =
+        chain != NULL && CN_FRAGMENT_STATE(core)->rescued_version >= chain->row.version;
     return fetch->err == ERR_NOT_FOUND && fetch->is_partial && (!fetch->may_return || is_rescued);
 }
 
@@ -264,10 +266,10 @@ static void fetched(struct cn_core *core, struct cn_task *task)
     struct cn_holder *holder = cn_holder(core);
     const struct cn_stripe_fetch *fetch = task->fetch;
     adapt_to_clients(core, task);
-    if (core->pace.rate != 0) {
+    if (CN_PACE(core)->rate != 0) {
         if (holder->paced_us + BURST_US < core->now_us)
             holder->paced_us = core->now_us - BURST_US;
-        holder->paced_us += fetch->read_bytes * 1000000 / core->pace.rate;
+        holder->paced_us += fetch->read_bytes * 1000000 / CN_PACE(core)->rate;
     }
     if (fetch->err != ERR_OK) {
         TRACE(&core->options.trace, "group %llu slot %u: fragment not rebuilt: %s",
@@ -439,7 +441,7 @@ static bool yields_to_clients(struct cn_core *core)
 static bool may_rebuild(struct cn_core *core)
 {
     const struct cn_holder *holder = cn_holder(core);
-    uint64_t rate = core->pace.rate;
+    uint64_t rate = CN_PACE(core)->rate;
     if (core->is_full || holder->rebuilds == REBUILT_STRIPES_MAX ||
         cn_slot_changes_are_many(holder) || yields_to_clients(core))
         return false;

@@ -23,9 +23,9 @@ static struct slice key_of(const struct cn_chain *chain, const struct cn_bad_chu
 
 static struct kv_batch *unsaved(struct cn_core *core)
 {
-    if (core->repair.unsaved == NULL)
-        core->repair.unsaved = kv_batch_new();
-    return core->repair.unsaved;
+    if (CN_DAMAGE(core)->unsaved == NULL)
+        CN_DAMAGE(core)->unsaved = kv_batch_new();
+    return CN_DAMAGE(core)->unsaved;
 }
 
 /* ---- the list in memory ---- */
@@ -33,10 +33,10 @@ static struct kv_batch *unsaved(struct cn_core *core)
 uint32_t cn_bad_place(const struct cn_chain *chain, struct id128 upload, uint32_t index)
 {
     uint32_t low = 0;
-    uint32_t high = chain->bad.count;
+    uint32_t high = CN_BAD_CHUNKS(chain)->count;
     while (low < high) {
         uint32_t middle = low + (high - low) / 2;
-        const struct cn_bad_chunk *chunk = chain->bad.items[middle];
+        const struct cn_bad_chunk *chunk = CN_BAD_CHUNKS(chain)->items[middle];
         int order = id128_compare(chunk->upload, upload);
         if (order < 0 || (order == 0 && chunk->index < index))
             low = middle + 1;
@@ -49,15 +49,16 @@ uint32_t cn_bad_place(const struct cn_chain *chain, struct id128 upload, uint32_
 struct cn_bad_chunk *cn_bad_find(const struct cn_chain *chain, struct id128 upload, uint32_t index)
 {
     uint32_t place = cn_bad_place(chain, upload, index);
-    struct cn_bad_chunk *chunk = place < chain->bad.count ? chain->bad.items[place] : NULL;
+    struct cn_bad_chunk *chunk =
+        place < CN_BAD_CHUNKS(chain)->count ? CN_BAD_CHUNKS(chain)->items[place] : NULL;
     return chunk != NULL && id128_equal(chunk->upload, upload) && chunk->index == index ? chunk
                                                                                         : NULL;
 }
 
 bool cn_bad_have_room(const struct cn_core *core, const struct cn_chain *chain)
 {
-    return chain->bad.count < BOUND_BAD_CHUNKS_PER_CHAIN &&
-           core->repair.count < BOUND_BAD_CHUNKS_PER_NODE;
+    return CN_BAD_CHUNKS(chain)->count < BOUND_BAD_CHUNKS_PER_CHAIN &&
+           CN_DAMAGE(core)->count < BOUND_BAD_CHUNKS_PER_NODE;
 }
 
 static void report(struct cn_core *core, struct cn_chain *chain)
@@ -78,9 +79,9 @@ static struct cn_bad_chunk new_entry(const struct cn_core *core, struct id128 up
 static struct cn_bad_chunk *insert(struct cn_core *core, struct cn_chain *chain,
                                    struct id128 upload, uint32_t index)
 {
-    struct cn_bad_chunks *bad = &chain->bad;
+    struct cn_bad_chunks *bad = CN_BAD_CHUNKS(chain);
     if (bad->count == 0) {
-        list_append(&core->repair.chains, &bad->link);
+        list_append(&CN_DAMAGE(core)->chains, &bad->link);
         report(core, chain);
     }
     if (bad->count == bad->capacity) {
@@ -92,8 +93,8 @@ static struct cn_bad_chunk *insert(struct cn_core *core, struct cn_chain *chain,
     bad->items[place] = mem_alloc(sizeof **bad->items);
     *bad->items[place] = new_entry(core, upload, index);
     bad->count++;
-    core->repair.count++;
-    core->repair.due_us = core->now_us;
+    CN_DAMAGE(core)->count++;
+    CN_DAMAGE(core)->due_us = core->now_us;
     return bad->items[place];
 }
 
@@ -106,7 +107,7 @@ struct cn_bad_chunk *cn_bad_add(struct cn_core *core, struct cn_chain *chain, st
     if (chunk != NULL)
         return chunk;
     if (!cn_bad_have_room(core, chain)) {
-        chain->bad.is_overflowed = true;
+        CN_BAD_CHUNKS(chain)->is_overflowed = true;
         return NULL;
     }
     chunk = insert(core, chain, upload, index);
@@ -118,7 +119,7 @@ struct cn_bad_chunk *cn_bad_add(struct cn_core *core, struct cn_chain *chain, st
 static void clear(struct cn_core *core, struct cn_bad_chunk *chunk)
 {
     for (unsigned i = 0; i < CN_FETCHES_MAX; i++) {
-        struct cn_fetch *fetch = &core->repair.fetches[i];
+        struct cn_fetch *fetch = &CN_DAMAGE(core)->fetches[i];
         if (fetch->chunk != chunk)
             continue;
         buf_unref(fetch->record);
@@ -131,17 +132,17 @@ static void release(struct cn_core *core, struct cn_bad_chunk *chunk)
 {
     clear(core, chunk);
     mem_free(chunk);
-    core->repair.count--;
+    CN_DAMAGE(core)->count--;
 }
 
 void cn_bad_chunks_reset(struct cn_core *core, struct cn_chain *chain)
 {
-    for (uint32_t i = 0; i < chain->bad.count; i++) {
-        struct cn_bad_chunk *chunk = chain->bad.items[i];
+    for (uint32_t i = 0; i < CN_BAD_CHUNKS(chain)->count; i++) {
+        struct cn_bad_chunk *chunk = CN_BAD_CHUNKS(chain)->items[i];
         clear(core, chunk);
         *chunk = new_entry(core, chunk->upload, chunk->index);
     }
-    chain->bad.lost = 0;
+    CN_BAD_CHUNKS(chain)->lost = 0;
 }
 
 static void end_list(struct cn_bad_chunks *bad)
@@ -154,7 +155,7 @@ static void end_list(struct cn_bad_chunks *bad)
 
 void cn_bad_remove(struct cn_core *core, struct cn_chain *chain, struct cn_bad_chunk *chunk)
 {
-    struct cn_bad_chunks *bad = &chain->bad;
+    struct cn_bad_chunks *bad = CN_BAD_CHUNKS(chain);
     uint8_t key[CN_BAD_KEY_BYTES];
     kv_batch_delete(unsaved(core), CN_FAMILY_META, key_of(chain, chunk, key));
     uint32_t place = cn_bad_place(chain, chunk->upload, chunk->index);
@@ -162,7 +163,7 @@ void cn_bad_remove(struct cn_core *core, struct cn_chain *chain, struct cn_bad_c
     memmove(&bad->items[place], &bad->items[place + 1], (bad->count - place) * sizeof *bad->items);
     bool was_last_lost = chunk->was_lost && --bad->lost == 0;
     release(core, chunk);
-    core->repair.due_us = core->now_us;
+    CN_DAMAGE(core)->due_us = core->now_us;
     if (bad->count == 0 || was_last_lost)
         report(core, chain);
     if (bad->count > 0)
@@ -185,20 +186,20 @@ enum err cn_bad_chunks_load(struct cn_core *core)
             continue;
         }
         (void)insert(core, chain, name.upload, name.index);
-        chain->bad.is_overflowed = !cn_bad_have_room(core, chain);
+        CN_BAD_CHUNKS(chain)->is_overflowed = !cn_bad_have_room(core, chain);
     }
     return kv_scan_end(&listed);
 }
 
 void cn_bad_chunks_free(struct cn_core *core)
 {
-    LIST_FOREACH_SAFE (link, &core->repair.chains) {
+    LIST_FOREACH_SAFE (link, &CN_DAMAGE(core)->chains) {
         struct cn_bad_chunks *bad = CONTAINER_OF(link, struct cn_bad_chunks, link);
         for (uint32_t i = 0; i < bad->count; i++)
             release(core, bad->items[i]);
         end_list(bad);
     }
-    kv_batch_free(core->repair.unsaved);
+    kv_batch_free(CN_DAMAGE(core)->unsaved);
 }
 
 /* ---- what readers find ---- */
@@ -225,7 +226,7 @@ void cn_bad_chunks_found(struct cn_core *core, struct cn_chain *chain,
 {
     bool has_all_names = cn_verified_has_records(verified);
     if (verified->has_values)
-        chain->bad.is_overflowed = false;
+        CN_BAD_CHUNKS(chain)->is_overflowed = false;
     for (uint32_t i = 0; i < verified->bad_chunks_count; i++) {
         const struct cn_found_chunk *found = &verified->bad_chunks[i];
         struct cn_bad_chunk *chunk = cn_bad_find(chain, found->upload, found->index);
@@ -246,8 +247,8 @@ void cn_bad_chunks_found(struct cn_core *core, struct cn_chain *chain,
             chunk->state = CN_BAD_QUEUED;
     }
     if (verified->has_more_bad_chunks)
-        chain->bad.is_overflowed = true;
-    core->repair.due_us = core->now_us;
+        CN_BAD_CHUNKS(chain)->is_overflowed = true;
+    CN_DAMAGE(core)->due_us = core->now_us;
 }
 
 /* ---- batches ---- */
@@ -258,8 +259,8 @@ static void remove_range(struct cn_core *core, struct slice from, struct slice t
     if (chain == NULL)
         return;
     struct id128 first = from.length < 20 ? (struct id128){0} : id128_get(from.data + 4);
-    for (uint32_t place = cn_bad_place(chain, first, 0); place < chain->bad.count;) {
-        struct cn_bad_chunk *chunk = chain->bad.items[place];
+    for (uint32_t place = cn_bad_place(chain, first, 0); place < CN_BAD_CHUNKS(chain)->count;) {
+        struct cn_bad_chunk *chunk = CN_BAD_CHUNKS(chain)->items[place];
         struct cn_key key = cn_key_chunk(chain->id, chunk->upload, chunk->index);
         if (slice_compare(cn_key_slice(&key), to) >= 0)
             return;
@@ -276,7 +277,7 @@ static void follow_chunk(struct cn_core *core, const struct kv_op *op)
     bool is_placeholder =
         op->kind == KV_OP_PUT &&
         op->value.length + buf_slice(op->payload).length <= CN_CHUNK_CHECKSUM_BYTES;
-    if ((core->repair.count == 0 && !is_placeholder) || !cn_chunk_name_of(op->key, &name))
+    if ((CN_DAMAGE(core)->count == 0 && !is_placeholder) || !cn_chunk_name_of(op->key, &name))
         return;
     struct cn_chain *chain = cn_chain_get(core, name.chain);
     if (chain == NULL)
@@ -294,7 +295,7 @@ static void follow(struct cn_core *core, const struct kv_op *op)
     struct slice end;
     if (op->family == CN_FAMILY_CHUNKS && op->kind != KV_OP_DELETE_RANGE)
         follow_chunk(core, op);
-    else if (core->repair.count > 0 && cn_op_ends_chunks(op, &buffer, &end))
+    else if (CN_DAMAGE(core)->count > 0 && cn_op_ends_chunks(op, &buffer, &end))
         remove_range(core, op->key, end);
 }
 
@@ -302,7 +303,7 @@ void cn_bad_chunks_write(struct cn_core *core, struct kv_batch *batch)
 {
     for (size_t i = 0; i < batch->count; i++)
         follow(core, &batch->ops[i]);
-    struct kv_batch *changes = core->repair.unsaved;
+    struct kv_batch *changes = CN_DAMAGE(core)->unsaved;
     if (changes == NULL)
         return;
     for (size_t i = 0; i < changes->count; i++) {
@@ -313,5 +314,5 @@ void cn_bad_chunks_write(struct cn_core *core, struct kv_batch *batch)
             kv_batch_delete(batch, op->family, op->key);
     }
     kv_batch_free(changes);
-    core->repair.unsaved = NULL;
+    CN_DAMAGE(core)->unsaved = NULL;
 }

@@ -7,7 +7,7 @@
 #define CATENA_CHAINNODE_CORE_BAD_CHUNKS_H
 
 #include "chainnode/core/format/chunk_record.h"
-#include "chainnode/core/types/cn_internal.h"
+#include "chainnode/core/integrity/structs.h"
 
 /* The cluster's feature level allows repair in place. Below it a replica with a corrupt chunk is
  * replaced as a whole (R39). */

@@ -5,6 +5,7 @@
 #include "chainnode/core/format/rows_sum.h"
 #include "chainnode/core/integrity/counts.h"
 #include "chainnode/core/integrity/proof.h"
+#include "chainnode/core/integrity/structs.h"
 #include "chainnode/core/integrity/sync_rows.h"
 #include "chainnode/core/state/twin_state.h"
 
@@ -164,7 +165,7 @@ void cn_content_write(const struct cn_core *core, const struct cn_chain *chain,
         .is_relative = chain->content.is_relative,
         .is_provisional = chain->content.is_provisional,
         .is_loss_accepted = chain->content.is_loss_accepted,
-        .counts = chain->counts.id,
+        .counts = CN_COUNTS(chain)->id,
         .pruned = core->features < FEATURES_PRUNED ? 0 : chain->pruned,
         .written_ms = core->features < FEATURES_WRITE_TIME ? 0 : chain->content.written_ms,
     };

@@ -6,6 +6,7 @@
 #include "chainnode/core/format/coding_record.h"
 #include "chainnode/core/format/rows_codec.h"
 #include "chainnode/core/format/rows_sum.h"
+#include "chainnode/core/integrity/structs.h"
 #include "chainnode/core/integrity/tally.h"
 #include "chainnode/core/integrity/usage.h"
 #include "chainnode/core/state/state.h"
@@ -30,9 +31,9 @@ static void begin(struct cn_core *core, struct cn_chain *chain)
     uint8_t which[16];
     bytes_put_u64(which, core->options.incarnation);
     bytes_put_u64(which + 8, ++core->counts_begun);
-    chain->counts.id = checksum_bytes(slice_of(which, sizeof which)) | 1;
-    chain->counts.is_new = true;
-    chain->counts.is_complete = true;
+    CN_COUNTS(chain)->id = checksum_bytes(slice_of(which, sizeof which)) | 1;
+    CN_COUNTS(chain)->is_new = true;
+    CN_COUNTS(chain)->is_complete = true;
 }
 
 static struct cn_count *cached(struct cn_counts *counts, uint64_t bucket)
@@ -71,7 +72,7 @@ static void add_coding_record(struct cn_counts *counts, struct slice key, bool i
 void cn_counts_row(struct cn_core *core, struct cn_chain *chain, unsigned family, struct slice key,
                    uint64_t bytes, bool is_there)
 {
-    struct cn_counts *counts = &chain->counts;
+    struct cn_counts *counts = CN_COUNTS(chain);
     /* A chain without records, or a resync that has just begun, counts from its first one. */
     if (counts->id == 0 && chain->content.sum.rows == 0 && !chain->content.is_relative &&
         core->features >= FEATURES_COUNTS)
@@ -87,13 +88,13 @@ void cn_counts_row(struct cn_core *core, struct cn_chain *chain, unsigned family
 
 void cn_counts_adopt(struct cn_core *core, struct cn_chain *chain, const struct map *amounts)
 {
-    PRE(chain->counts.id == 0);
+    PRE(CN_COUNTS(chain)->id == 0);
     begin(core, chain);
     size_t cursor = 0;
     uint64_t bucket;
     const struct cn_amount *amount;
     while ((amount = map_next(amounts, &cursor, &bucket)) != NULL)
-        add(&chain->counts, bucket, (uint64_t)amount->objects, (uint64_t)amount->bytes);
+        add(CN_COUNTS(chain), bucket, (uint64_t)amount->objects, (uint64_t)amount->bytes);
     chain->is_state_dirty = true;
     cn_chain_touch(core, chain);
 }
@@ -113,7 +114,7 @@ static enum err write_count(struct cn_core *core, struct cn_chain *chain, struct
     count->is_read = true;
     if (count->rows != 0)
         row->lsn = chain->apply_emitted;
-    row->counts = chain->counts.id;
+    row->counts = CN_COUNTS(chain)->id;
     row->rows += count->rows;
     row->bytes += count->bytes;
     count->rows = 0;
@@ -128,11 +129,11 @@ static enum err write_count(struct cn_core *core, struct cn_chain *chain, struct
 
 enum err cn_counts_write(struct cn_core *core, struct cn_chain *chain, struct kv_batch *batch)
 {
-    if (chain->counts.is_new)
+    if (CN_COUNTS(chain)->is_new)
         cn_counts_delete(chain->id, batch);
-    chain->counts.is_new = false;
-    while (chain->counts.changed != NULL) {
-        struct cn_count *count = chain->counts.changed;
+    CN_COUNTS(chain)->is_new = false;
+    while (CN_COUNTS(chain)->changed != NULL) {
+        struct cn_count *count = CN_COUNTS(chain)->changed;
         enum err err = write_count(core, chain, count, batch);
         if (err != ERR_OK) {
             cn_counts_lose(core, chain);
@@ -140,7 +141,7 @@ enum err cn_counts_write(struct cn_core *core, struct cn_chain *chain, struct kv
             return err;
         }
         count->is_changed = false;
-        chain->counts.changed = count->next;
+        CN_COUNTS(chain)->changed = count->next;
     }
     return ERR_OK;
 }
@@ -149,7 +150,7 @@ enum err cn_counts_write(struct cn_core *core, struct cn_chain *chain, struct kv
 void cn_counts_lose(struct cn_core *core, struct cn_chain *chain)
 {
     cn_counts_drop(chain, 0);
-    core->quotas.are_heads_new = true; /* its usage is reported as uncounted */
+    CN_QUOTAS(core)->are_heads_new = true; /* its usage is reported as uncounted */
     chain->is_state_dirty = true;
     cn_chain_touch(core, chain);
 }
@@ -158,10 +159,10 @@ static void empty_cache(struct cn_chain *chain, uint64_t id)
 {
     size_t cursor = 0;
     struct cn_count *count;
-    while ((count = map_next(&chain->counts.buckets, &cursor, NULL)) != NULL)
+    while ((count = map_next(&CN_COUNTS(chain)->buckets, &cursor, NULL)) != NULL)
         mem_free(count);
-    map_release(&chain->counts.buckets);
-    chain->counts = (struct cn_counts){.id = id};
+    map_release(&CN_COUNTS(chain)->buckets);
+    *CN_COUNTS(chain) = (struct cn_counts){.id = id};
 }
 
 void cn_counts_drop(struct cn_chain *chain, uint64_t id)
@@ -180,8 +181,8 @@ void cn_counts_delete(uint32_t chain, struct kv_batch *batch)
 
 void cn_counts_forget(struct cn_chain *chain)
 {
-    if (chain->counts.buckets.count > COUNTS_CACHED_MAX && chain->counts.changed == NULL)
-        empty_cache(chain, chain->counts.id);
+    if (CN_COUNTS(chain)->buckets.count > COUNTS_CACHED_MAX && CN_COUNTS(chain)->changed == NULL)
+        empty_cache(chain, CN_COUNTS(chain)->id);
 }
 
 enum err cn_counts_read(const struct kv *kv, uint32_t chain, uint64_t id, uint64_t bucket,
@@ -204,15 +205,15 @@ enum err cn_counts_read(const struct kv *kv, uint32_t chain, uint64_t id, uint64
 enum err cn_counts_get(const struct cn_core *core, const struct cn_chain *chain, uint64_t bucket,
                        struct cn_count_row *ret_row)
 {
-    return cn_counts_read(&core->kv, chain->id, chain->counts.id, bucket, ret_row);
+    return cn_counts_read(&core->kv, chain->id, CN_COUNTS(chain)->id, bucket, ret_row);
 }
 
 bool cn_counts_peek(const struct cn_chain *chain, uint64_t bucket, struct cn_count_row *ret_row)
 {
-    const struct cn_count *count = map_get(&chain->counts.buckets, bucket);
+    const struct cn_count *count = map_get(&CN_COUNTS(chain)->buckets, bucket);
     *ret_row = (struct cn_count_row){0};
     if (count == NULL || !count->is_read)
-        return count == NULL && chain->counts.is_complete;
+        return count == NULL && CN_COUNTS(chain)->is_complete;
     *ret_row = count->row;
     ret_row->rows += count->rows;
     ret_row->bytes += count->bytes;
@@ -229,17 +230,17 @@ enum err cn_counts_newest(const struct cn_core *core, const struct cn_chain *cha
 bool cn_counts_prove_empty(struct cn_core *core, struct cn_chain *chain, uint64_t bucket,
                            struct cn_count_probe *ret_probe)
 {
-    PRE(chain->counts.id != 0);
-    if (chain->counts.is_complete && map_get(&chain->counts.buckets, bucket) == NULL)
+    PRE(CN_COUNTS(chain)->id != 0);
+    if (CN_COUNTS(chain)->is_complete && map_get(&CN_COUNTS(chain)->buckets, bucket) == NULL)
         return true;
     if (chain->stores_in_flight == 0)
         cn_counts_forget(chain);
-    struct cn_count *count = cached(&chain->counts, bucket);
+    struct cn_count *count = cached(CN_COUNTS(chain), bucket);
     if (count->is_read && count->row.rows + count->rows != 0)
         return false;
     /* Complete counts were kept in memory from the start, so no stored record went into them. */
-    if (count->is_read &&
-        (chain->counts.is_complete || count->is_zero_confirmed || PLANTED(R46_ZERO_NOT_CONFIRMED)))
+    if (count->is_read && (CN_COUNTS(chain)->is_complete || count->is_zero_confirmed ||
+                           PLANTED(R46_ZERO_NOT_CONFIRMED)))
         return true;
     if (count->is_changed || count->row.lsn > chain->settled.lsn)
         return false; /* the store may still show the last object that was deleted */
@@ -254,7 +255,7 @@ void cn_counts_learn(struct cn_core *core, struct cn_chain *chain, uint64_t buck
 {
     if (probe->result == CN_PROBE_UNANSWERED)
         return;
-    struct cn_count *count = map_get(&chain->counts.buckets, bucket);
+    struct cn_count *count = map_get(&CN_COUNTS(chain)->buckets, bucket);
     if (count == NULL || count->probe_id != probe->id)
         return;
     if (!count->is_read)

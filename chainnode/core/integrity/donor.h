@@ -3,7 +3,7 @@
 #ifndef CATENA_CHAINNODE_CORE_DONOR_H
 #define CATENA_CHAINNODE_CORE_DONOR_H
 
-#include "chainnode/core/types/cn_internal.h"
+#include "chainnode/core/integrity/structs.h"
 
 /* Moves on to the next node that is not in `skipped` (which may be NULL). False: all were asked. */
 bool cn_donor_next(struct cn_core *core, const struct cn_chain *chain, const struct map *skipped,

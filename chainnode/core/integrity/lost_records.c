@@ -8,6 +8,7 @@
 #include "chainnode/core/integrity/counts.h"
 #include "chainnode/core/integrity/proof.h"
 #include "chainnode/core/integrity/shortfall.h"
+#include "chainnode/core/integrity/structs.h"
 #include "chainnode/core/integrity/verify.h"
 #include "chainnode/core/state/effects.h"
 #include "chainnode/core/state/losses.h"
@@ -19,9 +20,9 @@ enum { WITH_OTHERS_US = 2000000 };
 
 static struct kv_batch *unsaved(struct cn_core *core)
 {
-    if (core->repair.unsaved == NULL)
-        core->repair.unsaved = kv_batch_new();
-    return core->repair.unsaved;
+    if (CN_DAMAGE(core)->unsaved == NULL)
+        CN_DAMAGE(core)->unsaved = kv_batch_new();
+    return CN_DAMAGE(core)->unsaved;
 }
 
 static void put_gaps(const struct cn_chain *chain, struct kv_batch *batch)
@@ -82,7 +83,7 @@ void cn_lost_records_accept(struct cn_core *core, struct cn_chain *chain)
     chain->content.is_loss_accepted = true;
     chain->lost.has_deficit = false;
     chain->lost.is_lost = false;
-    core->repair.records_due_us = core->now_us;
+    CN_DAMAGE(core)->records_due_us = core->now_us;
     cn_counts_lose(core, chain);
     cn_proof_want_now(core, chain);
     cn_alarm(core, chain, "LOSS_ACCEPTED",
@@ -98,7 +99,7 @@ static void give_up(struct cn_core *core, struct cn_chain *chain,
     cn_gaps_add_all(&lost->found, verified->gaps, verified->gaps_count);
     lost->is_restorable = verified->has_bad_table;
     lost->has_deficit = lost->found.count > 0;
-    core->repair.records_due_us = core->now_us;
+    CN_DAMAGE(core)->records_due_us = core->now_us;
 }
 
 /* Fewer keys are barred from now on, also after a restart. */
@@ -186,7 +187,7 @@ void cn_lost_records_found(struct cn_core *core, struct cn_chain *chain,
     lost->is_lost =
         lost->is_lost || (!is_summed && !lost->has_bad_table && chain->row.members_count == 1);
     lost->due_us = core->now_us + (chain->row.members_count > 1 ? WITH_OTHERS_US : 0);
-    core->repair.records_due_us = core->now_us;
+    CN_DAMAGE(core)->records_due_us = core->now_us;
 }
 
 bool cn_lost_records_are_located(const struct cn_chain *chain)
@@ -204,18 +205,17 @@ void cn_lost_records_apply(struct cn_core *core, struct cn_chain *chain,
                            const struct cn_update *update, struct kv_batch *batch)
 {
     struct cn_lost_records *lost = &chain->lost;
-    if (lost->found.count + lost->salvaged.count == 0 && !core->repair.has_skipped)
+    if (lost->found.count + lost->salvaged.count == 0 && !core->has_skipped)
         return;
     if (cn_is_serving(chain) && cn_gaps_may_close(&lost->found, update))
         cn_proof_want_now(core, chain);
-    if (core->repair.has_skipped)
+    if (core->has_skipped)
         lost->is_bounded = false;
-    if (lost->is_tainted ||
-        !(core->repair.has_skipped || cn_gaps_hide_update(&lost->salvaged, update)))
+    if (lost->is_tainted || !(core->has_skipped || cn_gaps_hide_update(&lost->salvaged, update)))
         return;
     lost->is_tainted = true;
     /* After any older copy of the record that waits for this batch. */
-    put_gaps(chain, core->repair.unsaved != NULL ? core->repair.unsaved : batch);
+    put_gaps(chain, CN_DAMAGE(core)->unsaved != NULL ? CN_DAMAGE(core)->unsaved : batch);
 }
 
 /* ---- the losses of the chain ---- */
@@ -237,7 +237,8 @@ static bool may_have_lost_record(struct cn_core *core, const struct cn_chain *ch
     struct cn_count_row count;
     if (err == ERR_OK && !chain->proof.is_rotten)
         return false;
-    if (chain->counts.id != 0 && cn_counts_newest(core, chain, CN_LOSS_BUCKET, &count) == ERR_OK)
+    if (CN_COUNTS(chain)->id != 0 &&
+        cn_counts_newest(core, chain, CN_LOSS_BUCKET, &count) == ERR_OK)
         return count.rows > 0;
     return err != ERR_OK;
 }
@@ -259,7 +260,7 @@ void cn_losses_load(struct cn_core *core, struct cn_chain *chain)
     }
     buf_unref(record);
     if (cn_losses_are_open(chain))
-        core->repair.records_due_us = core->now_us;
+        CN_DAMAGE(core)->records_due_us = core->now_us;
 }
 
 static struct origin last_given_up(const struct cn_losses *losses)
@@ -284,5 +285,5 @@ void cn_losses_stored(struct cn_core *core, struct cn_chain *chain)
         chain->coding.has_unqueued = true;
     cn_chain_changed(chain);
     core->is_beat_wanted = true;
-    core->repair.losses_due_us = core->now_us;
+    CN_DAMAGE(core)->losses_due_us = core->now_us;
 }

@@ -2,6 +2,7 @@
 
 #include "base/features.h"
 #include "chainnode/core/integrity/bad_chunks.h"
+#include "chainnode/core/integrity/structs.h"
 #include "chainnode/core/state/effects.h"
 #include "chainnode/core/state/state.h"
 #include "chainnode/core/types/changes.h"
@@ -56,7 +57,7 @@ void cn_proof_change(struct cn_chain *chain, unsigned family, struct slice key,
 /* Below the level of repair in place, a proof lets the masters replace another replica's chunks. */
 static bool reads_values(const struct cn_core *core, const struct cn_chain *chain)
 {
-    bool has_overflow = chain->bad.is_overflowed && cn_bad_have_room(core, chain);
+    bool has_overflow = CN_BAD_CHUNKS(chain)->is_overflowed && cn_bad_have_room(core, chain);
     return cn_is_serving(chain) && (chain->proof.needs_values || has_overflow ||
                                     (chain->proof.is_disputed && !cn_repair_is_on(core)));
 }

@@ -6,7 +6,7 @@
 #define CATENA_CHAINNODE_CORE_INTEGRITY_SHORTFALL_H
 
 #include "base/kv.h"
-#include "chainnode/core/repair/structs.h"
+#include "chainnode/core/types/soundness.h"
 
 struct cn_shortfall;
 

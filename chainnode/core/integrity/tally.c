@@ -10,20 +10,20 @@
 
 struct cn_tally *cn_tally_begin(struct cn_chain *chain, enum cn_tally_kind kind, uint32_t splits)
 {
-    PRE(chain->tallies[kind] == NULL);
+    PRE(CN_TALLIES(chain)[kind] == NULL);
     struct cn_tally *tally = mem_calloc(1, sizeof *tally);
     tally->splits = splits;
     tally->kind = kind;
     tally->family = kind == CN_TALLY_PARTS ? CN_FAMILY_MULTI : CN_FAMILY_OBJECTS;
     tally->cursor = cn_key_chain(chain->id);
     map_init(&tally->buckets);
-    chain->tallies[kind] = tally;
+    CN_TALLIES(chain)[kind] = tally;
     return tally;
 }
 
 void cn_tally_drop(struct cn_chain *chain, enum cn_tally_kind kind)
 {
-    struct cn_tally *tally = chain->tallies[kind];
+    struct cn_tally *tally = CN_TALLIES(chain)[kind];
     if (tally == NULL)
         return;
     size_t cursor = 0;
@@ -32,7 +32,7 @@ void cn_tally_drop(struct cn_chain *chain, enum cn_tally_kind kind)
         mem_free(amount);
     map_release(&tally->buckets);
     mem_free(tally);
-    chain->tallies[kind] = NULL;
+    CN_TALLIES(chain)[kind] = NULL;
 }
 
 static bool includes(const struct cn_core *core, const struct cn_chain *chain,
@@ -96,13 +96,13 @@ void cn_tallies_change(const struct cn_core *core, struct cn_chain *chain, unsig
     /* A joiner, like a new chain, sees every record arrive, so it needs no scan. */
     enum cn_tally_kind own = cn_tally_kind_after(chain->row.splits);
     bool is_empty = chain->content.sum.rows == 0 && !chain->content.is_relative;
-    if (is_empty && chain->role == CN_ROLE_JOINER && chain->tallies[own] == NULL &&
+    if (is_empty && chain->role == CN_ROLE_JOINER && CN_TALLIES(chain)[own] == NULL &&
         cn_tally_is_needed(core, chain))
         cn_tally_begin(chain, own, chain->row.splits)->is_complete = true;
-    if (is_empty && chain->tallies[CN_TALLY_PARTS] == NULL && core->quotas.buckets.count > 0)
+    if (is_empty && CN_TALLIES(chain)[CN_TALLY_PARTS] == NULL && CN_QUOTAS(core)->buckets.count > 0)
         cn_tally_begin(chain, CN_TALLY_PARTS, 0)->is_complete = true;
     for (unsigned kind = 0; kind < CN_TALLY_KINDS; kind++) {
-        struct cn_tally *tally = chain->tallies[kind];
+        struct cn_tally *tally = CN_TALLIES(chain)[kind];
         if (tally != NULL && has_passed(tally, family, key))
             cn_tally_add(core, chain, tally, family, key, bytes, is_there);
     }
@@ -110,19 +110,19 @@ void cn_tallies_change(const struct cn_core *core, struct cn_chain *chain, unsig
 
 bool cn_tally_is_needed(const struct cn_core *core, const struct cn_chain *chain)
 {
-    return chain->row.splits > chain->pruned && core->quotas.buckets.count > 0 &&
+    return chain->row.splits > chain->pruned && CN_QUOTAS(core)->buckets.count > 0 &&
            cn_chains_founded(core) != 0;
 }
 
 const struct cn_tally *cn_tally_of_own(const struct cn_chain *chain)
 {
-    const struct cn_tally *tally = chain->tallies[cn_tally_kind_after(chain->row.splits)];
+    const struct cn_tally *tally = CN_TALLIES(chain)[cn_tally_kind_after(chain->row.splits)];
     return tally != NULL && tally->is_complete && tally->splits == chain->row.splits ? tally : NULL;
 }
 
 const struct cn_tally *cn_tally_of_parts(const struct cn_chain *chain)
 {
-    const struct cn_tally *tally = chain->tallies[CN_TALLY_PARTS];
+    const struct cn_tally *tally = CN_TALLIES(chain)[CN_TALLY_PARTS];
     return tally != NULL && tally->is_complete ? tally : NULL;
 }
 

@@ -8,7 +8,7 @@
 #ifndef CATENA_CHAINNODE_CORE_TALLY_H
 #define CATENA_CHAINNODE_CORE_TALLY_H
 
-#include "chainnode/core/types/cn_internal.h"
+#include "chainnode/core/integrity/structs.h"
 
 struct cn_tally {
     enum cn_tally_kind kind;

@@ -8,16 +8,16 @@ void cn_usage_touch(struct cn_core *core, struct cn_quota *quota)
     if (quota->is_stale)
         return;
     quota->is_stale = true;
-    list_append(&core->quotas.stale, &quota->stale);
+    list_append(&CN_QUOTAS(core)->stale, &quota->stale);
 }
 
 void cn_usage_changed(struct cn_core *core, const struct cn_chain *chain, uint64_t bucket)
 {
-    if (core->quotas.buckets.count == 0)
+    if (CN_QUOTAS(core)->buckets.count == 0)
         return;
     if (cn_is_kept(bucket))
         bucket = cn_without_space(bucket);
-    struct cn_quota *quota = map_get(&core->quotas.buckets, bucket & ~CN_SHADOW_BIT);
+    struct cn_quota *quota = map_get(&CN_QUOTAS(core)->buckets, bucket & ~CN_SHADOW_BIT);
     struct cn_usage *usage = quota == NULL ? NULL : map_get(&quota->usages, chain->id);
     if (usage == NULL)
         return;
@@ -40,7 +40,7 @@ static void quota_free(struct cn_quota *quota)
 
 void cn_usage_forget(struct cn_core *core, struct cn_quota *quota)
 {
-    (void)map_remove(&core->quotas.buckets, quota->bucket);
+    (void)map_remove(&CN_QUOTAS(core)->buckets, quota->bucket);
     quota_free(quota);
 }
 
@@ -48,7 +48,7 @@ void cn_usages_release(struct cn_core *core)
 {
     size_t cursor = 0;
     struct cn_quota *quota;
-    while ((quota = map_next(&core->quotas.buckets, &cursor, NULL)) != NULL)
+    while ((quota = map_next(&CN_QUOTAS(core)->buckets, &cursor, NULL)) != NULL)
         quota_free(quota);
-    map_release(&core->quotas.buckets);
+    map_release(&CN_QUOTAS(core)->buckets);
 }

@@ -3,7 +3,7 @@
 #ifndef CATENA_CHAINNODE_CORE_USAGE_H
 #define CATENA_CHAINNODE_CORE_USAGE_H
 
-#include "chainnode/core/types/cn_internal.h"
+#include "chainnode/core/integrity/structs.h"
 
 /* A record of the bucket was written or deleted in the chain. */
 void cn_usage_changed(struct cn_core *core, const struct cn_chain *chain, uint64_t bucket);

@@ -5,6 +5,7 @@
 #include "chainnode/core/chunks/purge.h"
 #include "chainnode/core/chunks/references.h"
 #include "chainnode/core/chunks/release.h"
+#include "chainnode/core/chunks/structs.h"
 #include "chainnode/core/format/object_key.h"
 #include "chainnode/core/format/rows_codec.h"
 #include "chainnode/core/format/rows_multi.h"

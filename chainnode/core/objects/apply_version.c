@@ -3,6 +3,7 @@
 #include "base/planted.h"
 #include "chainnode/core/chunks/references.h"
 #include "chainnode/core/chunks/release.h"
+#include "chainnode/core/chunks/structs.h"
 #include "chainnode/core/format/rows_codec.h"
 #include "chainnode/core/format/rows_version.h"
 #include "chainnode/core/integrity/content.h"

@@ -3,7 +3,7 @@
 #define CATENA_CHAINNODE_CORE_OBJECTS_CODING_QUEUE_H
 
 #include "chainnode/core/format/coding_record.h"
-#include "chainnode/core/types/cn_internal.h"
+#include "chainnode/core/objects/structs.h"
 
 /* An iterator over the records. It points into the key and the manifest that it was made from. */
 struct cn_queueing {

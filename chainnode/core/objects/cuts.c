@@ -4,6 +4,7 @@
 #include "chainnode/core/integrity/proof.h"
 #include "chainnode/core/objects/object.h"
 #include "chainnode/core/objects/snapshot_losses.h"
+#include "chainnode/core/objects/structs.h"
 #include "chainnode/core/replica/snapshot_catalog.h"
 #include "chainnode/core/state/keys.h"
 #include "chainnode/core/state/state.h"
@@ -40,7 +41,7 @@ static bool should_have_list(const struct cn_core *core, const struct cn_chain *
     return cn_bucket_has_snapshots(core, bucket) &&
            (cn_cuts_are_lost(chain, bucket) ||
             (cn_is_head(chain) && core->map_version >= chain->row.version &&
-             !cn_cuts_may_lack(chain, bucket) && core->snapshots.gaps_count == 0 &&
+             !cn_cuts_may_lack(chain, bucket) && CN_CATALOG(core)->gaps_count == 0 &&
              wire_generation_start(core->map_version) == 0));
 }
 
@@ -61,15 +62,15 @@ static void empty_cache(struct cn_chain *chain)
 {
     size_t cursor = 0;
     struct cn_cut *cut;
-    while ((cut = map_next(&chain->snapshots.newest, &cursor, NULL)) != NULL)
+    while ((cut = map_next(&CN_CUTS(chain)->newest, &cursor, NULL)) != NULL)
         mem_free(cut);
-    map_release(&chain->snapshots.newest);
+    map_release(&CN_CUTS(chain)->newest);
 }
 
 enum err cn_cut_newest(struct cn_core *core, struct cn_chain *chain, uint64_t bucket,
                        struct cn_cut *ret_cut)
 {
-    struct cn_cut *cached = map_get(&chain->snapshots.newest, bucket);
+    struct cn_cut *cached = map_get(&CN_CUTS(chain)->newest, bucket);
     if (cached != NULL) {
         *ret_cut = *cached;
         return ERR_OK;
@@ -80,24 +81,24 @@ enum err cn_cut_newest(struct cn_core *core, struct cn_chain *chain, uint64_t bu
     cn_cut_list_release(&list);
     if (err != ERR_OK)
         return err;
-    if (chain->snapshots.newest.count == CACHED_MAX)
+    if (CN_CUTS(chain)->newest.count == CACHED_MAX)
         empty_cache(chain);
     cached = mem_alloc(sizeof *cached);
     *cached = *ret_cut;
-    (void)map_put(&chain->snapshots.newest, bucket, cached);
+    (void)map_put(&CN_CUTS(chain)->newest, bucket, cached);
     return ERR_OK;
 }
 
 void cn_cut_forget(struct cn_chain *chain, uint64_t bucket)
 {
-    mem_free(map_remove(&chain->snapshots.newest, bucket));
+    mem_free(map_remove(&CN_CUTS(chain)->newest, bucket));
 }
 
 void cn_cuts_end_epoch(struct cn_chain *chain)
 {
     empty_cache(chain);
-    mem_free(chain->snapshots.collection);
-    chain->snapshots.collection = NULL;
+    mem_free(CN_CUTS(chain)->collection);
+    CN_CUTS(chain)->collection = NULL;
 }
 
 /* A head that cannot read the list has every record kept until it is repaired or replaced. */

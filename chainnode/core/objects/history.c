@@ -3,6 +3,7 @@
 #include "base/features.h"
 #include "base/hash.h"
 #include "base/meta_records.h"
+#include "chainnode/core/chunks/structs.h"
 #include "chainnode/core/format/rows_codec.h"
 #include "chainnode/core/integrity/content.h"
 #include "chainnode/core/objects/object.h"

@@ -7,7 +7,7 @@
 #ifndef CATENA_CHAINNODE_CORE_OBJECTS_KEPT_H
 #define CATENA_CHAINNODE_CORE_OBJECTS_KEPT_H
 
-#include "chainnode/core/types/cn_internal.h"
+#include "chainnode/core/chunks/structs.h"
 
 /* `update` is being applied, and ends the record `before` of `key`. `is_last`: no other record
  * continues its value. True: the record is kept, and its chunks must not be released. */

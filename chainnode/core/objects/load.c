@@ -12,6 +12,7 @@
 #include "chainnode/core/replica/set_aside_table.h"
 #include "chainnode/core/replica/snapshot_catalog.h"
 #include "chainnode/core/replica/stored_map.h"
+#include "chainnode/core/replica/structs.h"
 #include "chainnode/core/state/entry.h"
 #include "chainnode/core/state/rows_log.h"
 #include "chainnode/core/state/state.h"
@@ -150,7 +151,7 @@ enum err cn_load_summary(struct cn_core *core, struct cn_chain *chain)
         chain->is_on_disk = false;
         chain->is_complete = false;
         chain->is_syncing = false;
-        chain->lineage = (struct cn_lineage){0};
+        *CN_LINEAGE(chain) = (struct cn_lineage){0};
         chain->trust = (struct cn_trust){0};
         return ERR_OK;
     }

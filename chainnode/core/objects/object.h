@@ -2,7 +2,7 @@
 #ifndef CATENA_CHAINNODE_CORE_OBJECT_H
 #define CATENA_CHAINNODE_CORE_OBJECT_H
 
-#include "chainnode/core/types/cn_internal.h"
+#include "chainnode/core/objects/structs.h"
 
 /* The value that the entry carries; `exists` is false if it carries none. */
 void cn_object_state_of(const struct cn_entry *entry, struct cn_object_state *ret_state);

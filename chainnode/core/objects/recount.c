@@ -7,6 +7,7 @@
 #include "chainnode/core/integrity/counts.h"
 #include "chainnode/core/integrity/proof.h"
 #include "chainnode/core/integrity/tally.h"
+#include "chainnode/core/objects/structs.h"
 #include "chainnode/core/replica/rotten.h"
 #include "chainnode/core/state/state.h"
 
@@ -25,9 +26,10 @@ static bool may_scan(const struct cn_chain *chain)
 static void plan_tally(struct cn_chain *chain, enum cn_tally_kind kind, uint32_t splits,
                        bool is_wanted)
 {
-    if (chain->tallies[kind] != NULL && (!is_wanted || chain->tallies[kind]->splits != splits))
+    if (CN_TALLIES(chain)[kind] != NULL &&
+        (!is_wanted || CN_TALLIES(chain)[kind]->splits != splits))
         cn_tally_drop(chain, kind);
-    if (is_wanted && chain->tallies[kind] == NULL)
+    if (is_wanted && CN_TALLIES(chain)[kind] == NULL)
         (void)cn_tally_begin(chain, kind, splits);
 }
 
@@ -40,17 +42,18 @@ static enum cn_tally_kind plan_chain(const struct cn_core *core, struct cn_chain
     enum cn_tally_kind own = cn_tally_kind_after(splits);
     enum cn_tally_kind next = cn_tally_kind_after(splits + 1);
     /* The twin may end before this chain's new configuration arrives, but the chain is frozen. */
-    bool is_splitting = chain->twin != NULL || (chain->row.frozen && chain->tallies[next] != NULL &&
-                                                chain->tallies[next]->splits == splits + 1);
-    bool lacks_counts =
-        chain->counts.id == 0 && chain->content.sum.rows > 0 && core->features >= FEATURES_COUNTS;
+    bool is_splitting =
+        chain->twin != NULL || (chain->row.frozen && CN_TALLIES(chain)[next] != NULL &&
+                                CN_TALLIES(chain)[next]->splits == splits + 1);
+    bool lacks_counts = CN_COUNTS(chain)->id == 0 && chain->content.sum.rows > 0 &&
+                        core->features >= FEATURES_COUNTS;
     plan_tally(chain, own, splits, cn_tally_is_needed(core, chain));
-    plan_tally(chain, next, splits + 1, is_splitting && core->quotas.buckets.count > 0);
+    plan_tally(chain, next, splits + 1, is_splitting && CN_QUOTAS(core)->buckets.count > 0);
     plan_tally(chain, CN_TALLY_ALL, 0, lacks_counts);
-    plan_tally(chain, CN_TALLY_PARTS, 0, core->quotas.buckets.count > 0);
+    plan_tally(chain, CN_TALLY_PARTS, 0, CN_QUOTAS(core)->buckets.count > 0);
     const enum cn_tally_kind order[] = {CN_TALLY_PARTS, own, next, CN_TALLY_ALL};
     for (unsigned i = 0; i < ARRAY_COUNT(order); i++)
-        if (chain->tallies[order[i]] != NULL && !chain->tallies[order[i]]->is_complete)
+        if (CN_TALLIES(chain)[order[i]] != NULL && !CN_TALLIES(chain)[order[i]]->is_complete)
             return order[i];
     return CN_TALLY_KINDS;
 }
@@ -67,7 +70,7 @@ static unsigned urgency(const struct cn_chain *chain, enum cn_tally_kind kind)
 
 static void plan_all(struct cn_core *core)
 {
-    struct cn_recount *recount = &core->recount;
+    struct cn_recount *recount = CN_RECOUNT(core);
     unsigned highest = 0;
     recount->plan_us = core->now_us + PLAN_US;
     recount->chain = NULL;
@@ -133,7 +136,7 @@ static enum err scan(struct cn_core *core, const struct cn_chain *chain, struct 
     }
     /* Most chains have few parts or none, and a node has many chains: pause in proportion. */
     if (tally->kind == CN_TALLY_PARTS)
-        core->recount.step_us =
+        CN_RECOUNT(core)->step_us =
             core->now_us + STEP_US * (budget.records + 1) / RECOUNT_STEP_RECORDS;
     tally->is_complete = tally->kind == CN_TALLY_PARTS || tally->records == chain->content.sum.rows;
     return tally->is_complete ? ERR_OK : ERR_NOT_FOUND;
@@ -143,23 +146,24 @@ static void finish(struct cn_core *core, struct cn_chain *chain, enum cn_tally_k
 {
     if (kind != CN_TALLY_PARTS)
         TRACE(&core->options.trace, "chain %u epoch %llu: %llu records are counted", chain->id,
-              (unsigned long long)chain->epoch, (unsigned long long)chain->tallies[kind]->records);
+              (unsigned long long)chain->epoch,
+              (unsigned long long)CN_TALLIES(chain)[kind]->records);
     if (kind == CN_TALLY_ALL) {
-        cn_counts_adopt(core, chain, &chain->tallies[kind]->buckets);
+        cn_counts_adopt(core, chain, &CN_TALLIES(chain)[kind]->buckets);
         cn_tally_drop(chain, kind);
     }
-    core->quotas.are_heads_new = true; /* their usage is reported again */
+    CN_QUOTAS(core)->are_heads_new = true; /* their usage is reported again */
     if (kind != CN_TALLY_PARTS || cn_is_head(chain))
         core->is_beat_wanted = true;
-    core->recount.plan_us = 0;
+    CN_RECOUNT(core)->plan_us = 0;
 }
 
 static void fail(struct cn_core *core, struct cn_chain *chain, enum cn_tally_kind kind,
                  enum err err)
 {
     cn_tally_drop(chain, kind);
-    core->recount.chain = NULL;
-    core->recount.step_us = core->now_us + RETRY_US;
+    CN_RECOUNT(core)->chain = NULL;
+    CN_RECOUNT(core)->step_us = core->now_us + RETRY_US;
     if (err == ERR_NOT_FOUND)
         cn_proof_want(core, chain);
     else
@@ -174,7 +178,7 @@ static bool is_stored(const struct cn_chain *chain)
 
 void cn_recount_step(struct cn_core *core)
 {
-    struct cn_recount *recount = &core->recount;
+    struct cn_recount *recount = CN_RECOUNT(core);
     if (core->now_us >= recount->plan_us)
         plan_all(core);
     if (core->splitting != NULL && plan_chain(core, core->splitting) != CN_TALLY_KINDS)
@@ -190,28 +194,28 @@ void cn_recount_step(struct cn_core *core)
     if (!is_stored(chain))
         return;
     recount->step_us = core->now_us + STEP_US;
-    enum err err = scan(core, chain, chain->tallies[kind]);
+    enum err err = scan(core, chain, CN_TALLIES(chain)[kind]);
     if (err != ERR_OK)
         fail(core, chain, kind, err);
-    else if (chain->tallies[kind]->is_complete)
+    else if (CN_TALLIES(chain)[kind]->is_complete)
         finish(core, chain, kind);
 }
 
 uint64_t cn_recount_due_us(const struct cn_core *core)
 {
-    const struct cn_chain *chain = core->recount.chain;
-    return chain != NULL && is_stored(chain) ? core->recount.step_us : UINT64_MAX;
+    const struct cn_chain *chain = CN_RECOUNT(core)->chain;
+    return chain != NULL && is_stored(chain) ? CN_RECOUNT(core)->step_us : UINT64_MAX;
 }
 
 bool cn_recount_awaits_parts(const struct cn_core *core, const struct cn_chain *chain)
 {
-    bool has_failed = core->recount.step_us > core->now_us + STEP_US;
+    bool has_failed = CN_RECOUNT(core)->step_us > core->now_us + STEP_US;
     return !has_failed && may_scan(chain) && chain->content.sum.rows > 0 &&
            cn_tally_of_own(chain) == NULL && cn_tally_of_parts(chain) == NULL;
 }
 
 bool cn_recount_waits(const struct cn_core *core, const struct cn_chain *chain)
 {
-    return core->recount.chain == chain && core->recount.step_us <= core->now_us &&
+    return CN_RECOUNT(core)->chain == chain && CN_RECOUNT(core)->step_us <= core->now_us &&
            !is_stored(chain);
 }

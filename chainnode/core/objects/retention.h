@@ -3,7 +3,7 @@
 #ifndef CATENA_CHAINNODE_CORE_RETENTION_H
 #define CATENA_CHAINNODE_CORE_RETENTION_H
 
-#include "chainnode/core/types/cn_internal.h"
+#include "chainnode/core/objects/structs.h"
 
 /* At the head, before an update is decided: gives it the time. False: it was refused. `put` is NULL
  * for a deletion. */

@@ -2,7 +2,7 @@
 #ifndef CATENA_CHAINNODE_CORE_SESSION_H
 #define CATENA_CHAINNODE_CORE_SESSION_H
 
-#include "chainnode/core/types/cn_internal.h"
+#include "chainnode/core/objects/structs.h"
 
 /* Another copy of `entry` gets its outcome, at once or when it is committed. */
 void cn_answer_with(struct cn_core *core, struct cn_chain *chain,

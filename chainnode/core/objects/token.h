@@ -9,7 +9,7 @@
 #ifndef CATENA_CHAINNODE_CORE_TOKEN_H
 #define CATENA_CHAINNODE_CORE_TOKEN_H
 
-#include "chainnode/core/types/cn_internal.h"
+#include "chainnode/core/objects/structs.h"
 
 /* True: nothing is known of it. False: it was answered, or waits with the first. */
 bool cn_token_is_new(struct cn_core *core, struct cn_chain *chain,

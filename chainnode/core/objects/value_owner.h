@@ -2,7 +2,7 @@
 #ifndef CATENA_CHAINNODE_CORE_OBJECTS_VALUE_OWNER_H
 #define CATENA_CHAINNODE_CORE_OBJECTS_VALUE_OWNER_H
 
-#include "chainnode/core/types/cn_internal.h"
+#include "chainnode/core/chunks/structs.h"
 
 struct cn_value_owner {
     struct cn_object_state state; /* it does not exist if no record was found */

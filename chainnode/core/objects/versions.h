@@ -3,7 +3,7 @@
 #ifndef CATENA_CHAINNODE_CORE_VERSIONS_H
 #define CATENA_CHAINNODE_CORE_VERSIONS_H
 
-#include "chainnode/core/types/cn_internal.h"
+#include "chainnode/core/chunks/structs.h"
 
 /* What the entry makes of the version that it names; !exists: it is gone. */
 void cn_version_state_of(const struct cn_entry *entry, struct cn_object_state *ret_state);

@@ -3,6 +3,7 @@
 #include "chainnode/core/read/list_losses.h"
 #include "chainnode/core/read/list_queue.h"
 #include "chainnode/core/read/snapshot_read.h"
+#include "chainnode/core/read/structs.h"
 #include "chainnode/core/replica/lease.h"
 #include "chainnode/core/replica/read_wait.h"
 #include "chainnode/core/replica/refuse.h"
@@ -25,7 +26,7 @@ void cn_lists_free(struct cn_core *core)
 
 void cn_lists_forget_conn(struct cn_core *core, uint64_t conn)
 {
-    LIST_FOREACH_SAFE (node, &core->lists) {
+    LIST_FOREACH_SAFE (node, &CN_READERS(core)->lists) {
         struct cn_list *list = CONTAINER_OF(node, struct cn_list, node);
         if (list->conn == conn)
             cn_list_free(core, list);
@@ -217,7 +218,7 @@ static void start_scans(struct cn_core *core)
 static void answer_finished(struct cn_core *core)
 {
     uint32_t work = 0;
-    LIST_FOREACH_SAFE (node, &core->lists) {
+    LIST_FOREACH_SAFE (node, &CN_READERS(core)->lists) {
         struct cn_list *list = CONTAINER_OF(node, struct cn_list, node);
         if (list->state != CN_LIST_SERVED || !list->task->is_finished)
             continue;
@@ -230,9 +231,9 @@ static void answer_finished(struct cn_core *core)
 
 void cn_lists_retry(struct cn_core *core)
 {
-    if (list_is_empty(&core->lists) || core->is_dead)
+    if (list_is_empty(&CN_READERS(core)->lists) || core->is_dead)
         return;
-    LIST_FOREACH_SAFE (node, &core->lists) {
+    LIST_FOREACH_SAFE (node, &CN_READERS(core)->lists) {
         look_at(core, CONTAINER_OF(node, struct cn_list, node));
     }
     start_scans(core);

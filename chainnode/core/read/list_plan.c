@@ -2,6 +2,7 @@
 
 #include "base/planted.h"
 #include "chainnode/core/format/rows_version.h"
+#include "chainnode/core/integrity/structs.h"
 #include "chainnode/core/objects/cuts.h"
 #include "chainnode/core/read/snapshot_read.h"
 #include "chainnode/core/replica/rotten.h"
@@ -41,7 +42,7 @@ static enum cn_list_action choose_action(struct cn_core *core, struct cn_chain *
         return CN_LIST_SKIP;
     if (list->uploads && !PLANTED(R46_UPLOADS_SKIPPED))
         return CN_LIST_SCAN;
-    if (chain->counts.id == 0)
+    if (CN_COUNTS(chain)->id == 0)
         return PLANTED(R46_UNCOUNTED_SKIPPED) ? CN_LIST_SKIP : CN_LIST_SCAN;
     enum cn_list_action action = CN_LIST_SKIP;
     for (enum cn_list_range range = 0; range < CN_LIST_RANGES; range++) {
@@ -75,8 +76,8 @@ static void plan_chain(struct cn_core *core, struct cn_chain *chain, struct cn_l
     plan->action = choose_action(core, chain, list, plan);
     if (chain->content.sum.rows == 0 && !chain->content.is_relative)
         return; /* it counts from its first record on */
-    plan->counts_id = chain->counts.id;
-    if (chain->counts.id == 0 || chain->row.splits > chain->pruned)
+    plan->counts_id = CN_COUNTS(chain)->id;
+    if (CN_COUNTS(chain)->id == 0 || chain->row.splits > chain->pruned)
         task->wants_usage = false;
     for (enum cn_list_range range = 0; range < CN_LIST_RANGES; range++) {
         struct cn_list_count *count = &plan->counts[range];

@@ -3,6 +3,7 @@
 #include "base/planted.h"
 #include "chainnode/core/read/list_plan.h"
 #include "chainnode/core/read/list_scan.h"
+#include "chainnode/core/read/structs.h"
 #include "chainnode/core/state/effects.h"
 
 /* Of the running scans together, unless there is only one. Each chain holds iterators. */
@@ -34,7 +35,7 @@ bool cn_list_queue_has_room(const struct cn_core *core, uint64_t conn)
 {
     uint32_t all = 0;
     uint32_t own = 0;
-    LIST_FOREACH (node, &core->lists) {
+    LIST_FOREACH (node, &CN_READERS(core)->lists) {
         all++;
         own += list_of(node)->conn == conn ? 1 : 0;
     }
@@ -44,7 +45,7 @@ bool cn_list_queue_has_room(const struct cn_core *core, uint64_t conn)
 struct cn_list *cn_list_new(struct cn_core *core, const struct cn_event *event)
 {
     struct cn_list *list = mem_calloc(1, sizeof *list);
-    list_append(&core->lists, &list->node);
+    list_append(&CN_READERS(core)->lists, &list->node);
     core->parked_count++;
     list->conn = event->conn;
     list->since_us = core->now_us;
@@ -73,10 +74,10 @@ void cn_list_free(struct cn_core *core, struct cn_list *list)
 
 void cn_list_queue_release(struct cn_core *core)
 {
-    LIST_FOREACH_SAFE (node, &core->lists) {
+    LIST_FOREACH_SAFE (node, &CN_READERS(core)->lists) {
         cn_list_free(core, list_of(node));
     }
-    LIST_FOREACH_SAFE (node, &core->scans) {
+    LIST_FOREACH_SAFE (node, &CN_READERS(core)->scans) {
         list_remove(node);
         task_unref(task_of(node));
     }
@@ -119,7 +120,7 @@ void cn_list_queue_add(struct cn_core *core, struct cn_list *list)
 {
     list->state = CN_LIST_QUEUED;
     list->since_us = core->now_us;
-    LIST_FOREACH (node, &core->scans) {
+    LIST_FOREACH (node, &CN_READERS(core)->scans) {
         struct cn_list_task *task = task_of(node);
         if (!task->is_dropped && is_equal(list, task)) {
             bool is_current = cn_list_plan_is_current(core, task) || PLANTED(R123_OLD_SCAN_SHARED);
@@ -134,7 +135,7 @@ void cn_list_queue_add(struct cn_core *core, struct cn_list *list)
 static uint32_t scans_of(const struct cn_core *core, uint64_t conn)
 {
     uint32_t count = 0;
-    LIST_FOREACH (node, &core->scans) {
+    LIST_FOREACH (node, &CN_READERS(core)->scans) {
         count += task_of(node)->conn == conn ? 1 : 0;
     }
     return count;
@@ -145,14 +146,14 @@ struct cn_list *cn_list_queue_next(const struct cn_core *core)
 {
     uint32_t scans = 0;
     uint32_t chains = 0;
-    LIST_FOREACH (node, &core->scans) {
+    LIST_FOREACH (node, &CN_READERS(core)->scans) {
         scans++;
         chains += task_of(node)->chains_count;
     }
     struct cn_list *next = NULL;
     uint32_t fewest = BOUND_SCANS / 2;
-    for (struct list_node *node = core->lists.next;
-         node != &core->lists && scans < BOUND_SCANS && fewest > 0; node = node->next) {
+    for (struct list_node *node = CN_READERS(core)->lists.next;
+         node != &CN_READERS(core)->lists && scans < BOUND_SCANS && fewest > 0; node = node->next) {
         struct cn_list *list = list_of(node);
         uint32_t own = list->state == CN_LIST_QUEUED ? scans_of(core, list->conn) : fewest;
         if (own < fewest) {
@@ -166,7 +167,7 @@ struct cn_list *cn_list_queue_next(const struct cn_core *core)
 
 static bool is_awaited(const struct cn_core *core, const struct cn_list_task *task)
 {
-    LIST_FOREACH (node, &core->lists) {
+    LIST_FOREACH (node, &CN_READERS(core)->lists) {
         if (list_of(node)->task == task && list_of(node)->state == CN_LIST_SERVED)
             return true;
     }
@@ -177,7 +178,7 @@ static void finish(struct cn_core *core, struct cn_list_task *task)
 {
     cn_list_plan_conclude(core, task);
     task->is_finished = true;
-    LIST_FOREACH (node, &core->lists) {
+    LIST_FOREACH (node, &CN_READERS(core)->lists) {
         struct cn_list *list = list_of(node);
         if (list->task != task || list->state != CN_LIST_BEHIND)
             continue;
@@ -219,8 +220,8 @@ void cn_list_queue_start(struct cn_core *core, struct cn_list *list)
     struct cn_list_task *task =
         cn_list_plan(core, &list->message, list->chains, list->chains_count);
     task->conn = list->conn;
-    list_append(&core->scans, &task->node);
-    LIST_FOREACH (node, &core->lists) {
+    list_append(&CN_READERS(core)->scans, &task->node);
+    LIST_FOREACH (node, &CN_READERS(core)->lists) {
         struct cn_list *other = list_of(node);
         if (other == list || (other->state == CN_LIST_QUEUED && is_equal(other, task)))
             attach(other, task, CN_LIST_SERVED);

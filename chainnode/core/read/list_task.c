@@ -1,5 +1,7 @@
 #include "chainnode/core/read/list_task.h"
 
+#include "chainnode/core/integrity/structs.h"
+
 enum { STRINGS_BLOCK_BYTES = 8192 };
 
 struct cn_list_strings {

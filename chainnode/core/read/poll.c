@@ -3,6 +3,7 @@
 #include "chainnode/core/integrity/proof.h"
 #include "chainnode/core/objects/history.h"
 #include "chainnode/core/read/feed_cursor.h"
+#include "chainnode/core/read/structs.h"
 #include "chainnode/core/replica/read_wait.h"
 #include "chainnode/core/replica/refuse.h"
 #include "chainnode/core/replica/rotten.h"
@@ -60,7 +61,7 @@ static void poll_free(struct cn_core *core, struct poll *poll)
     list_remove(&poll->unloaded);
     if (poll->load != NULL)
         poll->load->poll = NULL;
-    core->polls_count--;
+    CN_READERS(core)->polls_count--;
     wire_message_release(&poll->message);
     mem_free(poll->cursors);
     mem_free(poll->read_below);
@@ -70,14 +71,14 @@ static void poll_free(struct cn_core *core, struct poll *poll)
 
 void cn_polls_free(struct cn_core *core)
 {
-    LIST_FOREACH_SAFE (node, &core->polls) {
+    LIST_FOREACH_SAFE (node, &CN_READERS(core)->polls) {
         poll_free(core, CONTAINER_OF(node, struct poll, node));
     }
 }
 
 void cn_polls_forget_conn(struct cn_core *core, uint64_t conn)
 {
-    LIST_FOREACH_SAFE (node, &core->polls) {
+    LIST_FOREACH_SAFE (node, &CN_READERS(core)->polls) {
         struct poll *poll = CONTAINER_OF(node, struct poll, node);
         if (poll->conn == conn)
             poll_free(core, poll);
@@ -289,7 +290,7 @@ static void free_load(void *context)
 static void load_done(struct cn_core *core, const struct cn_work *work)
 {
     struct load *load = work->scan.context;
-    core->polls_loading--;
+    CN_READERS(core)->polls_loading--;
     if (load->read_failure != ERR_OK) {
         cn_disk_failed(core, load->read_failure);
     } else if (load->poll != NULL) {
@@ -300,15 +301,16 @@ static void load_done(struct cn_core *core, const struct cn_work *work)
 
 static void start_loads(struct cn_core *core)
 {
-    while (core->polls_loading < LOADS_MAX && !list_is_empty(&core->polls_unloaded) &&
-           !core->is_dead) {
-        struct poll *poll = CONTAINER_OF(list_first(&core->polls_unloaded), struct poll, unloaded);
+    while (CN_READERS(core)->polls_loading < LOADS_MAX &&
+           !list_is_empty(&CN_READERS(core)->polls_unloaded) && !core->is_dead) {
+        struct poll *poll =
+            CONTAINER_OF(list_first(&CN_READERS(core)->polls_unloaded), struct poll, unloaded);
         list_remove(&poll->unloaded);
         poll->load = mem_calloc(1, sizeof *poll->load);
         poll->load->poll = poll;
         poll->load->first_cursor = poll->first_cursor;
         wire_message_copy(&poll->message, &poll->load->message);
-        core->polls_loading++;
+        CN_READERS(core)->polls_loading++;
         cn_work_submit(core, CN_WORK_SCAN, load_done)->scan =
             (struct cn_work_scan){.context = poll->load, .run = run_load, .release = free_load};
     }
@@ -320,15 +322,15 @@ void cn_polls_retry(struct cn_core *core)
     start_loads(core);
     if (core->polls_due_us <= core->now_us) {
         core->polls_due_us = UINT64_MAX;
-        core->polls_left = core->polls_count;
+        CN_READERS(core)->polls_left = CN_READERS(core)->polls_count;
     }
-    for (uint32_t work = 0; core->polls_left > 0 && work < STEP_WORK && !core->is_dead;
-         core->polls_left--) {
-        struct list_node *first = list_first(&core->polls);
+    for (uint32_t work = 0; CN_READERS(core)->polls_left > 0 && work < STEP_WORK && !core->is_dead;
+         CN_READERS(core)->polls_left--) {
+        struct list_node *first = list_first(&CN_READERS(core)->polls);
         if (first == NULL)
             continue;
         list_remove(first);
-        list_append(&core->polls, first);
+        list_append(&CN_READERS(core)->polls, first);
         work += try_poll(core, CONTAINER_OF(first, struct poll, node));
     }
 }
@@ -350,7 +352,7 @@ void cn_recv_changes(struct cn_core *core, const struct cn_event *event)
         return;
     }
     /* Counted apart from reads that wait: watchers stay for long, and must not shut those out. */
-    if (core->polls_count == BOUND_PARKED_READS) {
+    if (CN_READERS(core)->polls_count == BOUND_PARKED_READS) {
         cn_refuse(core, event->conn, request->request, ERR_BUSY, NULL,
                   "this node has too many watches");
         return;
@@ -370,8 +372,8 @@ void cn_recv_changes(struct cn_core *core, const struct cn_event *event)
     if (core->txns.is_active && !PLANTED(R81_WATCH_PASSES))
         note_arrival(core, poll);
     poll->first_cursor = (uint32_t)prng_below(&core->prng, request->cursors_count);
-    list_append(&core->polls_unloaded, &poll->unloaded);
-    list_append(&core->polls, &poll->node);
-    core->polls_count++;
+    list_append(&CN_READERS(core)->polls_unloaded, &poll->unloaded);
+    list_append(&CN_READERS(core)->polls, &poll->node);
+    CN_READERS(core)->polls_count++;
     (void)try_poll(core, poll);
 }

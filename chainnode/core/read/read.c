@@ -19,6 +19,7 @@
 #include "chainnode/core/replica/read_wait.h"
 #include "chainnode/core/replica/refuse.h"
 #include "chainnode/core/replica/rotten.h"
+#include "chainnode/core/replica/structs.h"
 #include "chainnode/core/state/absence.h"
 #include "chainnode/core/state/effects.h"
 #include "chainnode/core/state/index.h"

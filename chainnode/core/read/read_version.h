@@ -2,7 +2,7 @@
 #ifndef CATENA_CHAINNODE_CORE_READ_VERSION_H
 #define CATENA_CHAINNODE_CORE_READ_VERSION_H
 
-#include "chainnode/core/types/cn_internal.h"
+#include "chainnode/core/chunks/structs.h"
 
 /* One version is asked for, not the newest. */
 bool cn_read_wants_version(const struct wire_get *get);

@@ -3,7 +3,7 @@
 #ifndef CATENA_CHAINNODE_CORE_READ_SNAPSHOT_READ_H
 #define CATENA_CHAINNODE_CORE_READ_SNAPSHOT_READ_H
 
-#include "chainnode/core/types/cn_internal.h"
+#include "chainnode/core/chunks/structs.h"
 
 /* Errors are for the client, and cn_snapshot_error_text explains them. */
 enum err cn_snapshot_find(struct cn_core *core, struct cn_chain *chain, uint64_t bucket,

@@ -8,11 +8,13 @@
 #include "chainnode/core/integrity/bad_chunks.h"
 #include "chainnode/core/integrity/donor.h"
 #include "chainnode/core/integrity/proof.h"
+#include "chainnode/core/repair/structs.h"
 #include "chainnode/core/replica/refuse.h"
 #include "chainnode/core/rescue/set_aside.h"
 #include "chainnode/core/state/effects.h"
 #include "chainnode/core/state/keys.h"
 #include "chainnode/core/state/state.h"
+#include "chainnode/core/state/twin_state.h"
 #include "placement/placement.h"
 
 enum {
@@ -39,8 +41,8 @@ static void alarm_about(const struct cn_core *core, const struct cn_fetch *fetch
 
 static void due_at(struct cn_core *core, uint64_t due_us)
 {
-    if (due_us < core->repair.due_us)
-        core->repair.due_us = due_us;
+    if (due_us < CN_DAMAGE(core)->due_us)
+        CN_DAMAGE(core)->due_us = due_us;
 }
 
 /* ---- clients and other nodes ---- */
@@ -162,7 +164,7 @@ static void give_up(struct cn_core *core, struct cn_fetch *fetch)
         fetch->chunk->was_lost = true;
         alarm_about(core, fetch, "LOST",
                     "is intact on no running node; see `catena admin damaged`");
-        if (chain->bad.lost++ == 0)
+        if (CN_BAD_CHUNKS(chain)->lost++ == 0)
             cn_chain_changed(chain);
     }
     if (fetch->is_absent) /* with a placeholder the replica can be the source of a resync */
@@ -173,15 +175,15 @@ static void give_up(struct cn_core *core, struct cn_fetch *fetch)
 
 static void ask_next(struct cn_core *core, struct cn_fetch *fetch)
 {
-    if (!cn_donor_next(core, fetch->chain, &fetch->chain->bad.skipped, &fetch->donor) &&
+    if (!cn_donor_next(core, fetch->chain, &CN_BAD_CHUNKS(fetch->chain)->skipped, &fetch->donor) &&
         !take_own_stub(core, fetch, true))
         give_up(core, fetch);
-    core->repair.due_us = core->now_us;
+    CN_DAMAGE(core)->due_us = core->now_us;
 }
 
 static void skip_donor(struct cn_fetch *fetch)
 {
-    (void)map_put(&fetch->chain->bad.skipped, fetch->donor.node, fetch->chain);
+    (void)map_put(&CN_BAD_CHUNKS(fetch->chain)->skipped, fetch->donor.node, fetch->chain);
 }
 
 static void pursue(struct cn_core *core, struct cn_fetch *fetch)
@@ -207,7 +209,7 @@ void cn_recv_chunk_fetched(struct cn_core *core, const struct cn_event *event)
     const struct wire_chunk_fetched *fetched = &event->message->u.chunk_fetched;
     struct buf *record = event->message->payload;
     for (unsigned i = 0; i < CN_FETCHES_MAX; i++) {
-        struct cn_fetch *fetch = &core->repair.fetches[i];
+        struct cn_fetch *fetch = &CN_DAMAGE(core)->fetches[i];
         if (fetch->chain == NULL || fetch->record != NULL || fetch->chain->id != fetched->chain ||
             !id128_equal(fetch->chunk->upload, fetched->upload) ||
             fetch->chunk->index != fetched->index)
@@ -230,8 +232,8 @@ void cn_recv_chunk_fetched(struct cn_core *core, const struct cn_event *event)
 static struct cn_fetch *free_slot(struct cn_core *core)
 {
     for (unsigned i = 0; i < CN_FETCHES_MAX; i++)
-        if (core->repair.fetches[i].chain == NULL)
-            return &core->repair.fetches[i];
+        if (CN_DAMAGE(core)->fetches[i].chain == NULL)
+            return &CN_DAMAGE(core)->fetches[i];
     return NULL;
 }
 
@@ -298,7 +300,7 @@ static bool needs_verification(const struct cn_core *core, const struct cn_bad_c
 
 static void work_on(struct cn_core *core, struct cn_chain *chain, unsigned *reads)
 {
-    struct cn_bad_chunks *bad = &chain->bad;
+    struct cn_bad_chunks *bad = CN_BAD_CHUNKS(chain);
     bool is_busy = false;
     bool wants_proof = false;
     for (uint32_t place = 0; place < bad->count; place++) {
@@ -327,32 +329,33 @@ void cn_chunk_repair_tick(struct cn_core *core)
 {
     if (cn_chunk_repair_due_us(core) > core->now_us)
         return;
-    core->repair.due_us = core->now_us + LOOK_AGAIN_US;
+    CN_DAMAGE(core)->due_us = core->now_us + LOOK_AGAIN_US;
     unsigned reads = 0;
-    LIST_FOREACH_SAFE (link, &core->repair.chains) {
-        struct cn_chain *chain = CONTAINER_OF(link, struct cn_chain, bad.link);
+    LIST_FOREACH_SAFE (link, &CN_DAMAGE(core)->chains) {
+        struct cn_chain *chain = CN_CHAIN_OF_BAD(link);
         if (cn_is_serving(chain) && !chain->is_halted && !core->is_full)
             work_on(core, chain, &reads);
     }
     if (reads == READS_AT_ONCE)
-        core->repair.due_us = core->now_us;
+        CN_DAMAGE(core)->due_us = core->now_us;
     for (unsigned i = 0; i < CN_FETCHES_MAX; i++)
-        pursue(core, &core->repair.fetches[i]);
+        pursue(core, &CN_DAMAGE(core)->fetches[i]);
 }
 
 uint64_t cn_chunk_repair_due_us(const struct cn_core *core)
 {
-    return core->repair.count == 0 || !cn_repair_is_on(core) ? UINT64_MAX : core->repair.due_us;
+    return CN_DAMAGE(core)->count == 0 || !cn_repair_is_on(core) ? UINT64_MAX
+                                                                 : CN_DAMAGE(core)->due_us;
 }
 
 /* ---- writing ---- */
 
 bool cn_chunk_repair_has_writes(const struct cn_core *core)
 {
-    for (unsigned i = 0; core->repair.count > 0 && i < CN_FETCHES_MAX; i++)
-        if (core->repair.fetches[i].record != NULL)
+    for (unsigned i = 0; CN_DAMAGE(core)->count > 0 && i < CN_FETCHES_MAX; i++)
+        if (CN_DAMAGE(core)->fetches[i].record != NULL)
             return true;
-    return core->repair.unsaved != NULL;
+    return CN_DAMAGE(core)->unsaved != NULL;
 }
 
 static void put_record(struct kv_batch *batch, const struct cn_chain *chain,
@@ -366,7 +369,7 @@ void cn_chunk_repair_write(struct cn_core *core, struct cn_job_batch *out)
 {
     struct kv_batch *batch = out->batch;
     for (unsigned i = 0; i < CN_FETCHES_MAX; i++) {
-        struct cn_fetch *fetch = &core->repair.fetches[i];
+        struct cn_fetch *fetch = &CN_DAMAGE(core)->fetches[i];
         if (fetch->record == NULL)
             continue;
         struct cn_chain *chain = fetch->chain;
@@ -374,7 +377,7 @@ void cn_chunk_repair_write(struct cn_core *core, struct cn_job_batch *out)
         put_record(batch, chain, fetch);
         if (chain->twin != NULL && cn_bad_find(chain->twin->half, chunk->upload, chunk->index))
             put_record(batch, chain->twin->half, fetch); /* a split has copied the placeholder */
-        core->repair.chunks_repaired += fetch->record->length > CN_CHUNK_CHECKSUM_BYTES;
+        CN_REPAIR(core)->chunks_repaired += fetch->record->length > CN_CHUNK_CHECKSUM_BYTES;
         if (chain->proof.is_rotten && fetch->is_absent) /* it may lack nothing else */
             cn_proof_want_now(core, chain);
         end_fetch(fetch, CN_BAD_LOST); /* unless it is a placeholder, the list drops it next */

@@ -3,6 +3,7 @@
 #include "chainnode/core/format/rows_codec.h"
 #include "chainnode/core/format/rows_version.h"
 #include "chainnode/core/integrity/bad_chunks.h"
+#include "chainnode/core/integrity/structs.h"
 #include "chainnode/core/objects/snapshot_losses.h"
 #include "chainnode/core/repair/damaged_snapshots.h"
 #include "chainnode/core/repair/logged_names.h"
@@ -119,7 +120,7 @@ static void list_gaps(struct cn_core *core, const struct cn_chain *chain,
 static bool upload_item(struct cn_core *core, const struct cn_chain *chain, uint32_t *place,
                         unsigned *work, struct wire_damaged *ret_item)
 {
-    const struct cn_bad_chunks *bad = &chain->bad;
+    const struct cn_bad_chunks *bad = CN_BAD_CHUNKS(chain);
     struct id128 upload = bad->items[*place]->upload;
     uint32_t first = bad->items[*place]->index; /* of the lost chunks, if there are any */
     const struct buf *known = NULL;
@@ -162,13 +163,14 @@ static bool list_uploads(struct cn_core *core, const struct cn_chain *chain,
     }
     for (uint32_t place = cn_bad_place(chain, listed->upload, 0);;) {
         bool has_coded = coded == ERR_OK || coded == ERR_BUSY;
-        bool has_bad = place < chain->bad.count;
+        bool has_bad = place < CN_BAD_CHUNKS(chain)->count;
         listed->incomplete = listed->incomplete || (!has_coded && coded != ERR_NOT_FOUND);
         if (!has_coded && !has_bad)
             return true;
-        bool is_bad = has_bad && (!has_coded || id128_compare(chain->bad.items[place]->upload,
-                                                              search->upload) < 0);
-        listed->upload = is_bad ? chain->bad.items[place]->upload : search->upload;
+        bool is_bad =
+            has_bad && (!has_coded || id128_compare(CN_BAD_CHUNKS(chain)->items[place]->upload,
+                                                    search->upload) < 0);
+        listed->upload = is_bad ? CN_BAD_CHUNKS(chain)->items[place]->upload : search->upload;
         if (listed->items_count == BOUND_DAMAGED_ITEMS || work > CHAIN_WORK ||
             (!is_bad && coded == ERR_BUSY))
             return false;
@@ -235,7 +237,7 @@ static bool list_chain(struct cn_core *core, const struct cn_chain *chain,
     listed->chain = chain->id;
     listed->upload = from.upload;
     listed->name = from.name;
-    listed->incomplete = listed->incomplete || chain->bad.is_overflowed;
+    listed->incomplete = listed->incomplete || CN_BAD_CHUNKS(chain)->is_overflowed;
     if (listed->items_count + gap_items_count(chain) >= BOUND_DAMAGED_ITEMS)
         return false;
     if (id128_is_none(from.upload) && from.name == 0)

@@ -1,5 +1,7 @@
 #include "chainnode/core/repair/damaged_snapshots.h"
 
+#include "chainnode/core/chunks/structs.h"
+#include "chainnode/core/format/cut_list.h"
 #include "chainnode/core/format/kept_key.h"
 #include "chainnode/core/format/rows_codec.h"
 #include "chainnode/core/format/rows_version.h"

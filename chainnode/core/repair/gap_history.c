@@ -5,6 +5,7 @@
 #include "chainnode/core/format/key_list.h"
 #include "chainnode/core/format/loss_record.h"
 #include "chainnode/core/replica/key_log.h"
+#include "chainnode/core/replica/structs.h"
 
 enum { STEP_ENTRIES = 512, NAMES_TRIED_MAX = 4096 };
 
@@ -17,9 +18,9 @@ static bool ends_without_key_log(struct cn_lost_records *lost)
 
 uint64_t cn_gap_history_begin(struct cn_chain *chain)
 {
-    if (chain->key_log.first > chain->lost.frozen.lsn)
+    if (CN_KEY_LOG(chain)->first > chain->lost.frozen.lsn)
         cn_gap_log_begin(&chain->lost.log, chain->lost.frozen);
-    return chain->key_log.first;
+    return CN_KEY_LOG(chain)->first;
 }
 
 /* A donor from before a LOSS entry may have records that the chain has written off since. So the
@@ -45,7 +46,7 @@ static void take_entry(struct cn_chain *chain, const struct cn_logged *logged)
 bool cn_gap_history_read(struct cn_core *core, struct cn_chain *chain, uint64_t *cursor)
 {
     struct cn_lost_records *lost = &chain->lost;
-    if (chain->key_log.bytes == 0)
+    if (CN_KEY_LOG(chain)->bytes == 0)
         return ends_without_key_log(lost);
     for (unsigned i = 0; i < STEP_ENTRIES && *cursor <= chain->settled.lsn; i++) {
         struct cn_logged logged;

@@ -7,6 +7,7 @@
 #include "chainnode/core/format/rows_version.h"
 #include "chainnode/core/format/work.h"
 #include "chainnode/core/objects/snapshot_losses.h"
+#include "chainnode/core/repair/structs.h"
 #include "chainnode/core/state/effects.h"
 #include "chainnode/core/state/state.h"
 
@@ -148,7 +149,7 @@ static void submit(struct cn_core *core, struct search *search)
 
 static void slice_done(struct cn_core *core, const struct cn_work *work)
 {
-    struct cn_logged_names *names = &core->repair.names;
+    struct cn_logged_names *names = &CN_REPAIR(core)->names;
     struct search *search = work->scan.context;
     if (!search->is_done) {
         submit(core, search);
@@ -159,9 +160,9 @@ static void slice_done(struct cn_core *core, const struct cn_work *work)
     names->is_searching = false;
     if (core->features < FEATURES_LOGGED_NAMES)
         return;
-    if (core->repair.unsaved == NULL)
-        core->repair.unsaved = kv_batch_new();
-    kv_batch_put(core->repair.unsaved, CN_FAMILY_META, slice_of_text(RECORD_KEY),
+    if (CN_DAMAGE(core)->unsaved == NULL)
+        CN_DAMAGE(core)->unsaved = kv_batch_new();
+    kv_batch_put(CN_DAMAGE(core)->unsaved, CN_FAMILY_META, slice_of_text(RECORD_KEY),
                  buf_slice(names->record), NULL);
 }
 
@@ -190,7 +191,7 @@ static uint64_t find_ranges(const struct cn_core *core, struct cn_gaps *ranges)
 /* The log may have dropped what an earlier search has found, so a search starts with those keys. */
 static void search_if_needed(struct cn_core *core)
 {
-    struct cn_logged_names *names = &core->repair.names;
+    struct cn_logged_names *names = &CN_REPAIR(core)->names;
     if (names->is_searching || core->kv.ops->walk_log == NULL)
         return;
     struct cn_gaps ranges = {0};
@@ -214,9 +215,9 @@ static void search_if_needed(struct cn_core *core)
 
 void cn_logged_names_tick(struct cn_core *core)
 {
-    if (core->now_us < core->repair.names.due_us)
+    if (core->now_us < CN_REPAIR(core)->names.due_us)
         return;
-    core->repair.names.due_us = core->now_us + REST_US;
+    CN_REPAIR(core)->names.due_us = core->now_us + REST_US;
     search_if_needed(core);
 }
 
@@ -229,12 +230,12 @@ uint64_t cn_logged_names_due_us(const struct cn_core *core)
 
 void cn_logged_names_free(struct cn_core *core)
 {
-    buf_unref(core->repair.names.record);
+    buf_unref(CN_REPAIR(core)->names.record);
 }
 
 struct slice cn_logged_names(struct cn_core *core, bool *ret_is_searching, bool *ret_has_more)
 {
-    const struct cn_logged_names *names = &core->repair.names;
+    const struct cn_logged_names *names = &CN_REPAIR(core)->names;
     search_if_needed(core);
     *ret_is_searching = names->is_searching;
     *ret_has_more = names->record != NULL && names->record->data[AT_HAS_MORE] != 0;

@@ -6,6 +6,7 @@
 #include "chainnode/core/chunks/release.h"
 #include "chainnode/core/chunks/upload_owner.h"
 #include "chainnode/core/repair/damaged_snapshots.h"
+#include "chainnode/core/repair/structs.h"
 #include "chainnode/core/replica/group_map.h"
 #include "chainnode/core/state/effects.h"
 #include "chainnode/core/state/keys.h"
@@ -27,7 +28,7 @@ static uint64_t hash_of(const struct wire_stripe *stripe)
 
 void cn_lost_stripe_note(struct cn_core *core, const struct wire_stripe *stripe, bool is_lost)
 {
-    struct map *lost = &core->coding.lost;
+    struct map *lost = &CN_REPAIR(core)->lost_stripes;
     struct reported *run = map_get(lost, hash_of(stripe));
     uint64_t chunk = (uint64_t)1 << (stripe->index % CN_RUN_CHUNKS_MAX);
     if (run == NULL && is_lost && lost->count < REPORTED_MAX) {
@@ -58,19 +59,19 @@ static void expire(struct map *lost, uint64_t now_us)
 
 void cn_lost_stripes_free(struct cn_core *core)
 {
-    expire(&core->coding.lost, UINT64_MAX);
+    expire(&CN_REPAIR(core)->lost_stripes, UINT64_MAX);
 }
 
 bool cn_lost_stripes_may_exist(struct cn_core *core, bool *is_incomplete)
 {
-    *is_incomplete = *is_incomplete || core->coding.lost.count == REPORTED_MAX;
-    expire(&core->coding.lost, core->now_us);
+    *is_incomplete = *is_incomplete || CN_REPAIR(core)->lost_stripes.count == REPORTED_MAX;
+    expire(&CN_REPAIR(core)->lost_stripes, core->now_us);
     size_t cursor = 0;
     const struct wire_group *group;
     while ((group = cn_group_next(core, &cursor)) != NULL)
         if (cn_group_margin(core, group) < 0 && !PLANTED(R103_LOSS_NOT_LISTED))
             return true;
-    return core->coding.lost.count > 0;
+    return CN_REPAIR(core)->lost_stripes.count > 0;
 }
 
 /* *ret_first: the index of the first lost chunk, if there is one. */
@@ -82,7 +83,7 @@ static unsigned count_lost(const struct cn_core *core, const struct cn_attempt *
     if (group == NULL || cn_group_margin(core, group) < 0)
         return attempt->end - attempt->first;
     struct wire_stripe stripe = cn_attempt_stripe(attempt, 0);
-    const struct reported *run = map_get(&core->coding.lost, hash_of(&stripe));
+    const struct reported *run = map_get(&CN_REPAIR(core)->lost_stripes, hash_of(&stripe));
     if (run == NULL || run->chunks == 0)
         return 0;
     while ((run->chunks >> (*ret_first % CN_RUN_CHUNKS_MAX) & 1) == 0)

@@ -4,6 +4,7 @@
 #include "chainnode/core/format/rows_sum.h"
 #include "chainnode/core/integrity/donor.h"
 #include "chainnode/core/integrity/sync_rows.h"
+#include "chainnode/core/resync/structs.h"
 #include "chainnode/core/state/effects.h"
 #include "chainnode/core/state/keys.h"
 #include "chainnode/core/state/record_facts.h"
@@ -76,22 +77,22 @@ static enum err pack_from_ancestor(struct cn_core *core, const struct wire_recor
  * lacks (R143). The asker repeats its request meanwhile. */
 static bool awaits_replay(struct cn_core *core, struct cn_chain *chain, struct origin since)
 {
-    struct cn_stale_donor *donor = &chain->donor;
+    struct cn_stale_donor *donor = CN_STALE_DONOR(chain);
     if (chain->role == CN_ROLE_NONE && chain->is_complete && !chain->is_log_kept &&
         chain->committed < since.lsn && since.lsn <= chain->applied.lsn &&
         origin_compare(donor->replay_to, since) != 0) {
         donor->replay_to = since;
         donor->wants_replay = true;
-        core->rescue.is_look_due = true;
+        CN_RESCUE(core)->is_look_due = true;
     }
     return chain->role == CN_ROLE_NONE && (donor->wants_replay || chain->is_replaying);
 }
 
 static void note_spare(struct cn_core *core, struct cn_chain *chain, uint64_t epoch)
 {
-    if (chain->donor.spare_epoch == epoch)
+    if (CN_STALE_DONOR(chain)->spare_epoch == epoch)
         return;
-    chain->donor.spare_epoch = epoch;
+    CN_STALE_DONOR(chain)->spare_epoch = epoch;
     cn_chain_changed(chain);
     core->is_beat_wanted = true;
 }
@@ -102,8 +103,8 @@ static void describe_replica(const struct cn_chain *chain, struct wire_records_f
                             !chain->is_half && !chain->is_halted && !chain->lost.is_tainted &&
                             !chain->content.is_loss_accepted;
     fetched->position = chain->settled;
-    fetched->restart_epoch = chain->lineage.restart_epoch;
-    fetched->splits = chain->lineage.splits;
+    fetched->restart_epoch = CN_LINEAGE(chain)->restart_epoch;
+    fetched->splits = CN_LINEAGE(chain)->splits;
     fetched->is_corrupt = chain->proof.is_rotten;
 }
 

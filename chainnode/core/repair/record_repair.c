@@ -15,6 +15,7 @@
 #include "chainnode/core/integrity/sync_rows.h"
 #include "chainnode/core/integrity/verify.h"
 #include "chainnode/core/repair/gap_history.h"
+#include "chainnode/core/repair/structs.h"
 #include "chainnode/core/state/effects.h"
 #include "chainnode/core/state/losses.h"
 #include "chainnode/core/state/state.h"
@@ -50,7 +51,7 @@ struct cn_record_repair {
 
 void cn_record_repair_free(struct cn_core *core)
 {
-    struct cn_record_repair *repair = core->repair.records;
+    struct cn_record_repair *repair = CN_REPAIR(core)->records;
     if (repair == NULL)
         return;
     cn_offers_release(&repair->offers);
@@ -58,8 +59,8 @@ void cn_record_repair_free(struct cn_core *core)
     buf_unref(repair->mend_from);
     cn_gaps_release(&repair->gaps);
     mem_free(repair);
-    core->repair.records = NULL;
-    core->repair.records_due_us = core->now_us;
+    CN_REPAIR(core)->records = NULL;
+    CN_DAMAGE(core)->records_due_us = core->now_us;
 }
 
 bool cn_losses_are_settled(const struct cn_chain *chain)
@@ -82,7 +83,7 @@ static bool may_repair(const struct cn_chain *chain)
 static bool may_fill(const struct cn_chain *chain)
 {
     return cn_is_head(chain) && !chain->is_halted && !chain->proof.is_rotten &&
-           !chain->content.is_loss_accepted && !chain->loss_work.is_giving_up;
+           !chain->content.is_loss_accepted && !CN_LOSS_WORK(chain)->is_giving_up;
 }
 
 /* An open loss keeps its index while one head serves and nothing is given up. */
@@ -127,7 +128,7 @@ static void move_to(struct cn_core *core, struct cn_record_repair *repair, uint3
     repair->former_end.length = 0;
     repair->donor.tries = 0;
     repair->donor.due_us = core->now_us;
-    core->repair.records_due_us = core->now_us;
+    CN_DAMAGE(core)->records_due_us = core->now_us;
 }
 
 /* False: the gap is not a single kept record, or its former key has been asked for. */
@@ -194,7 +195,7 @@ static void end_in_vain(struct cn_core *core, struct cn_record_repair *repair)
     if (lost->is_bounded && !lost->is_tainted && lost->names.count > 0 &&
         lost->names.count == lost->deficit.rows)
         cn_lost_records_narrow_to_names(core, chain);
-    core->repair.losses_due_us = core->now_us;
+    CN_DAMAGE(core)->losses_due_us = core->now_us;
 }
 
 static void ask_next(struct cn_core *core, struct cn_record_repair *repair)
@@ -210,7 +211,7 @@ static void ask_next(struct cn_core *core, struct cn_record_repair *repair)
     cn_offers_choose(core, &repair->offers, is_tainted(repair));
     if (repair->offers.count > 0) {
         repair->phase = PHASE_CHOSEN;
-        core->repair.losses_due_us = core->now_us;
+        CN_DAMAGE(core)->losses_due_us = core->now_us;
         if (repair->loss == OWN_GAPS)
             chain->lost.is_lost = false; /* the next round finds out what is */
         return;
@@ -218,7 +219,7 @@ static void ask_next(struct cn_core *core, struct cn_record_repair *repair)
     if (repair->loss == OWN_GAPS)
         end_in_vain(core, repair);
     else if (repair->was_unanswered)
-        chain->loss_work.due_us = core->now_us + LOOK_AGAIN_US;
+        CN_LOSS_WORK(chain)->due_us = core->now_us + LOOK_AGAIN_US;
     cn_record_repair_free(core);
 }
 
@@ -226,7 +227,7 @@ static void ask_next(struct cn_core *core, struct cn_record_repair *repair)
 static bool seeks_nothing_else(const struct cn_record_repair *repair)
 {
     const struct cn_chain *chain = repair->chain;
-    return repair->loss != OWN_GAPS ? chain->loss_work.next >= chain->losses.count
+    return repair->loss != OWN_GAPS ? CN_LOSS_WORK(chain)->next >= chain->losses.count
                                     : !cn_losses_are_open(chain);
 }
 
@@ -237,8 +238,8 @@ static void end_donor(struct cn_core *core, struct cn_record_repair *repair)
     if (is_member(chain, node) && repair->is_donor_corrupt)
         repair->corrupt_members++;
     if (repair->is_donor_needed && repair->loss != OWN_GAPS)
-        (void)map_put(&chain->loss_work.needed, node, chain);
-    if (!repair->is_donor_needed && map_get(&chain->loss_work.needed, node) == NULL &&
+        (void)map_put(&CN_LOSS_WORK(chain)->needed, node, chain);
+    if (!repair->is_donor_needed && map_get(&CN_LOSS_WORK(chain)->needed, node) == NULL &&
         cn_is_head(chain) && seeks_nothing_else(repair) && core->features >= FEATURES_LOSSES)
         send_fetch(core, repair, true);
     ask_next(core, repair);
@@ -277,8 +278,8 @@ static bool take_record(struct cn_core *core, struct cn_record_repair *repair,
         return cn_offers_add_former(core, &repair->offers,
                                     buf_slice(repair->gaps.items[repair->gap].from), value);
     bool is_related = fetched->has_position &&
-                      fetched->restart_epoch == chain->lineage.restart_epoch &&
-                      fetched->splits == chain->lineage.splits;
+                      fetched->restart_epoch == CN_LINEAGE(chain)->restart_epoch &&
+                      fetched->splits == CN_LINEAGE(chain)->splits;
     if (is_related && !PLANTED(R143_LOG_IGNORED) &&
         cn_gaps_find(&chain->lost.found, fetched->family, key) == NULL &&
         cn_gap_log_has_change(log_of(repair), fetched->family, key, fetched->position.lsn))
@@ -291,7 +292,7 @@ static bool take_record(struct cn_core *core, struct cn_record_repair *repair,
 void cn_recv_records_fetched(struct cn_core *core, const struct cn_event *event)
 {
     const struct wire_records_fetched *fetched = &event->message->u.records_fetched;
-    struct cn_record_repair *repair = core->repair.records;
+    struct cn_record_repair *repair = CN_REPAIR(core)->records;
     if (repair == NULL || repair->phase != PHASE_ASKING || !may_go_on(repair) ||
         event->node != repair->donor.node || fetched->chain != repair->chain->id ||
         fetched->family != repair->gaps.items[repair->gap].family ||
@@ -327,7 +328,7 @@ static void pursue(struct cn_core *core, struct cn_record_repair *repair)
     if (repair->phase == PHASE_PAUSED)
         repair->phase = PHASE_CHOSEN;
     if (repair->phase == PHASE_HISTORY) {
-        core->repair.records_due_us = core->now_us;
+        CN_DAMAGE(core)->records_due_us = core->now_us;
         if (!cn_gap_history_read(core, repair->chain, &repair->history_cursor))
             return;
         repair->phase = PHASE_ASKING;
@@ -346,7 +347,7 @@ static void pursue(struct cn_core *core, struct cn_record_repair *repair)
         }
         send_fetch(core, repair, false);
     }
-    core->repair.records_due_us = repair->donor.due_us;
+    CN_DAMAGE(core)->records_due_us = repair->donor.due_us;
 }
 
 /* ---- beginning ---- */
@@ -360,7 +361,7 @@ static struct cn_record_repair *begin(struct cn_core *core, struct cn_chain *cha
     repair->loss = loss;
     repair->phase = PHASE_ASKING;
     repair->offers = (struct cn_offers){.chain = chain, .missing = missing};
-    core->repair.records = repair;
+    CN_REPAIR(core)->records = repair;
     return repair;
 }
 
@@ -407,8 +408,8 @@ static uint32_t next_open(const struct cn_losses *losses, uint32_t index)
 /* The open losses take turns, and then all of them rest. */
 static void look_at_losses(struct cn_core *core, struct cn_chain *chain)
 {
-    struct cn_loss_work *work = &chain->loss_work;
-    if (core->repair.records != NULL || !may_fill(chain) || !cn_losses_are_settled(chain))
+    struct cn_loss_work *work = CN_LOSS_WORK(chain);
+    if (CN_REPAIR(core)->records != NULL || !may_fill(chain) || !cn_losses_are_settled(chain))
         return;
     if (next_open(&chain->losses, work->next) >= chain->losses.count) {
         if (work->due_us > core->now_us && work->round_map == core->map_version)
@@ -434,7 +435,7 @@ static void look_at_own(struct cn_core *core, struct cn_chain *chain)
         lost->due_us <= core->now_us || (lost->is_lost && lost->round_map != core->map_version);
     if (lost->has_bad_table && cn_is_serving(chain) && is_due)
         lost->is_restorable = true;
-    if (core->repair.records == NULL && is_due && may_repair(chain))
+    if (CN_REPAIR(core)->records == NULL && is_due && may_repair(chain))
         begin_own(core, chain);
 }
 
@@ -442,7 +443,7 @@ void cn_record_repair_tick(struct cn_core *core)
 {
     if (cn_record_repair_due_us(core) > core->now_us)
         return;
-    if (core->repair.records != NULL && !may_go_on(core->repair.records))
+    if (CN_REPAIR(core)->records != NULL && !may_go_on(CN_REPAIR(core)->records))
         cn_record_repair_free(core);
     bool has_work = false;
     LIST_FOREACH (link, &core->active) {
@@ -456,14 +457,14 @@ void cn_record_repair_tick(struct cn_core *core)
             look_at_losses(core, chain);
         }
     }
-    core->repair.records_due_us = has_work ? core->now_us + LOOK_AGAIN_US : UINT64_MAX;
-    if (core->repair.records != NULL)
-        pursue(core, core->repair.records);
+    CN_DAMAGE(core)->records_due_us = has_work ? core->now_us + LOOK_AGAIN_US : UINT64_MAX;
+    if (CN_REPAIR(core)->records != NULL)
+        pursue(core, CN_REPAIR(core)->records);
 }
 
 uint64_t cn_record_repair_due_us(const struct cn_core *core)
 {
-    return cn_repair_is_on(core) ? core->repair.records_due_us : UINT64_MAX;
+    return cn_repair_is_on(core) ? CN_DAMAGE(core)->records_due_us : UINT64_MAX;
 }
 
 /* ---- writing ---- */
@@ -471,7 +472,7 @@ uint64_t cn_record_repair_due_us(const struct cn_core *core)
 struct cn_offers *cn_record_repair_fill(const struct cn_core *core, const struct cn_chain *chain,
                                         uint32_t *ret_loss)
 {
-    struct cn_record_repair *repair = core->repair.records;
+    struct cn_record_repair *repair = CN_REPAIR(core)->records;
     if (repair == NULL || repair->chain != chain || repair->loss == OWN_GAPS ||
         repair->phase != PHASE_CHOSEN || !may_go_on(repair))
         return NULL;
@@ -481,7 +482,7 @@ struct cn_offers *cn_record_repair_fill(const struct cn_core *core, const struct
 
 bool cn_record_repair_holds(const struct cn_core *core, const struct cn_chain *chain)
 {
-    const struct cn_record_repair *repair = core->repair.records;
+    const struct cn_record_repair *repair = CN_REPAIR(core)->records;
     return repair != NULL && repair->phase == PHASE_CHOSEN && repair->loss == OWN_GAPS &&
            repair->chain == chain;
 }
@@ -489,7 +490,7 @@ bool cn_record_repair_holds(const struct cn_core *core, const struct cn_chain *c
 /* With no batch of the chain in flight, the store shows all that was applied. */
 bool cn_record_repair_has_writes(const struct cn_core *core)
 {
-    const struct cn_record_repair *repair = core->repair.records;
+    const struct cn_record_repair *repair = CN_REPAIR(core)->records;
     return repair != NULL && cn_record_repair_holds(core, repair->chain) &&
            repair->chain->apply_emitted <= repair->chain->settled.lsn;
 }
@@ -587,7 +588,7 @@ static void restore(struct cn_core *core, struct cn_chain *chain, const struct c
     for (uint32_t i = 0; i < offers->count; i++)
         kv_batch_put(batch, offers->items[i].family, buf_slice(offers->items[i].key),
                      slice_of(NULL, 0), offers->items[i].value);
-    core->repair.records_repaired += offers->count;
+    CN_REPAIR(core)->records_repaired += offers->count;
     text_format(text, sizeof text, "%u lost records are restored from other nodes", offers->count);
     cn_alarm(core, chain, "REPAIRED", text);
     cn_gaps_release(&chain->lost.names);
@@ -598,7 +599,7 @@ void cn_record_repair_write(struct cn_core *core, struct cn_job_batch *out)
     if (!cn_record_repair_has_writes(core))
         return;
     out->needs_sync = true;
-    struct cn_record_repair *repair = core->repair.records;
+    struct cn_record_repair *repair = CN_REPAIR(core)->records;
     struct cn_chain *chain = repair->chain;
     const struct cn_gaps *found = &chain->lost.found;
     bool has_progress = true;
@@ -617,7 +618,7 @@ void cn_record_repair_write(struct cn_core *core, struct cn_job_batch *out)
     }
     if (goes_on) { /* the chain applies its entries meanwhile */
         repair->phase = PHASE_PAUSED;
-        core->repair.records_due_us = core->now_us + MEND_PAUSE_US;
+        CN_DAMAGE(core)->records_due_us = core->now_us + MEND_PAUSE_US;
         cn_chain_touch(core, chain);
         return;
     }

@@ -2,6 +2,7 @@
 
 #include "chainnode/core/format/stored_deletion.h"
 #include "chainnode/core/replica/stored_map.h"
+#include "chainnode/core/replica/structs.h"
 #include "chainnode/core/state/map.h"
 #include "wire/generation.h"
 
@@ -9,7 +10,7 @@
 
 void cn_deletions_load(struct cn_core *core)
 {
-    core->deletions.first_ids = cn_stored_first_ids(&core->kv);
+    CN_DELETIONS(core)->first_ids = cn_stored_first_ids(&core->kv);
 }
 
 static void forget_below(struct cn_deletions *all, uint64_t version)
@@ -30,12 +31,12 @@ static void forget_below(struct cn_deletions *all, uint64_t version)
 
 void cn_deletions_free(struct cn_core *core)
 {
-    forget_below(&core->deletions, UINT64_MAX);
+    forget_below(CN_DELETIONS(core), UINT64_MAX);
 }
 
 static void forget_stored(struct cn_core *core, uint64_t version)
 {
-    forget_below(&core->deletions, version);
+    forget_below(CN_DELETIONS(core), version);
     cn_stored_deletions_delete(cn_stored_map_batch(core), version);
 }
 
@@ -47,9 +48,9 @@ static void install_page(struct cn_core *core, const struct wire_config *page)
             continue;
         struct wire_deletion *record = mem_alloc(sizeof *record);
         *record = page->deletions[i];
-        mem_free(map_put(&core->deletions.by_id[record->kind], record->id, record));
+        mem_free(map_put(&CN_DELETIONS(core)->by_id[record->kind], record->id, record));
         cn_stored_deletion_put(cn_stored_map_batch(core), record);
-        core->snapshots.deletions += record->kind == WIRE_DELETED_SNAPSHOT;
+        CN_CATALOG(core)->deletions += record->kind == WIRE_DELETED_SNAPSHOT;
         if (record->kind == WIRE_DELETED_BUCKET)
             core->next_uploads_us = core->now_us;
     }
@@ -57,7 +58,7 @@ static void install_page(struct cn_core *core, const struct wire_config *page)
 
 void cn_deletions_install(struct cn_core *core, const struct wire_config *last)
 {
-    struct cn_deletions *all = &core->deletions;
+    struct cn_deletions *all = CN_DELETIONS(core);
     /* They never rise: masters that have lost their state must not make absence count again. */
     if (last->first_ids.index != 0 &&
         (all->first_ids.index == 0 || last->first_ids.index < all->first_ids.index)) {
@@ -80,7 +81,7 @@ void cn_deletions_install(struct cn_core *core, const struct wire_config *last)
 
 bool cn_map_covers(const struct cn_core *core, uint64_t id)
 {
-    const struct cn_snapshots *catalog = &core->snapshots;
+    const struct cn_catalog *catalog = CN_CATALOG(core);
     return id <= core->map_version &&
            (!wire_is_in_gap(catalog->gaps, catalog->gaps_count, core->map_version, id) ||
             PLANTED(R91_UNKNOWN_IS_DELETED));
@@ -89,7 +90,7 @@ bool cn_map_covers(const struct cn_core *core, uint64_t id)
 bool cn_is_deleted(const struct cn_core *core, enum wire_deletion_kind kind, uint64_t id)
 {
     PRE(kind != WIRE_DELETED_HISTORY);
-    const struct cn_deletions *all = &core->deletions;
+    const struct cn_deletions *all = CN_DELETIONS(core);
     if (map_get(&all->by_id[kind], id) != NULL)
         return true;
     uint64_t first = kind == WIRE_DELETED_BUCKET ? all->first_ids.bucket : all->first_ids.index;
@@ -108,7 +109,7 @@ bool cn_history_is_discarded(const struct cn_core *core, const struct cn_chain *
 {
     const struct cn_row *row = &chain->row;
     const struct wire_deletion *record =
-        map_get(&core->deletions.by_id[WIRE_DELETED_HISTORY], chain->id);
+        map_get(&CN_DELETIONS(core)->by_id[WIRE_DELETED_HISTORY], chain->id);
     return record != NULL && row->restarts_count > 0 &&
            (record->epoch >= row->restarts[row->restarts_count - 1].epoch ||
             PLANTED(R151_ORDER_COVERS_LATER));

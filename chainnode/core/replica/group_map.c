@@ -6,6 +6,7 @@
 #include "chainnode/core/replica/deletions.h"
 #include "chainnode/core/replica/orders.h"
 #include "chainnode/core/replica/stored_map.h"
+#include "chainnode/core/replica/structs.h"
 #include "chainnode/core/state/effects.h"
 #include "chainnode/core/state/map.h"
 #include "wire/generation.h"
@@ -42,8 +43,8 @@ static bool keeps_retirement(const struct cn_core *core, const struct wire_group
     uint32_t vacant = 0;
     for (uint32_t i = 0; i < info->slots_count; i++)
         vacant += info->slots[i].node == 0;
-    return vacant < info->k &&
-           wire_is_in_gap(core->snapshots.gaps, core->snapshots.gaps_count, map_version, info->id);
+    return vacant < info->k && wire_is_in_gap(CN_CATALOG(core)->gaps, CN_CATALOG(core)->gaps_count,
+                                              map_version, info->id);
 }
 
 static void install_group(struct cn_core *core, const struct wire_group *info, uint64_t map_version)
@@ -179,7 +180,7 @@ bool cn_slot_is_released(const struct cn_core *core, uint64_t group, uint32_t sl
     if (core->synced_map < core->groups.changed_version)
         return false;
     /* A deposed leader can send a new process a map from before it was given the slot. */
-    if (core->map_version < core->fragments.map_at_start)
+    if (core->map_version < core->map_at_start)
         return false;
     const struct wire_group *known = cn_group(core, group);
     if (known == NULL)

@@ -5,6 +5,7 @@
 #include "chainnode/core/format/key_list.h"
 #include "chainnode/core/format/rows_codec.h"
 #include "chainnode/core/replica/commit.h"
+#include "chainnode/core/replica/structs.h"
 
 enum { FORMAT = 1, BOUNDS_BYTES = 1 + 24, HEADER_BYTES = 1 + 16, KEY_BYTES = 14 };
 
@@ -43,22 +44,23 @@ enum err cn_key_log_load(struct cn_core *core, struct cn_chain *chain)
     struct cn_key key = bounds_key(chain->id);
     struct buf *value;
     enum err err = kv_get(&core->kv, CN_FAMILY_META, cn_key_slice(&key), &value);
-    core->key_log_bytes -= chain->key_log.bytes;
-    chain->key_log = (struct cn_key_log){0};
+    core->key_log_bytes -= CN_KEY_LOG(chain)->bytes;
+    *CN_KEY_LOG(chain) = (struct cn_key_log){0};
     if (value != NULL && value->length == BOUNDS_BYTES && value->data[0] == FORMAT)
-        chain->key_log = (struct cn_key_log){.first = bytes_get_u64(value->data + 1),
-                                             .last = bytes_get_u64(value->data + 9),
-                                             .bytes = bytes_get_u64(value->data + 17)};
+        *CN_KEY_LOG(chain) = (struct cn_key_log){.first = bytes_get_u64(value->data + 1),
+                                                 .last = bytes_get_u64(value->data + 9),
+                                                 .bytes = bytes_get_u64(value->data + 17)};
     else if (value != NULL || err == ERR_CORRUPT) /* the next state record deletes this log */
-        chain->key_log = (struct cn_key_log){.first = UINT64_MAX, .last = UINT64_MAX, .bytes = 1};
-    core->key_log_bytes += chain->key_log.bytes;
+        *CN_KEY_LOG(chain) =
+            (struct cn_key_log){.first = UINT64_MAX, .last = UINT64_MAX, .bytes = 1};
+    core->key_log_bytes += CN_KEY_LOG(chain)->bytes;
     buf_unref(value);
     return err == ERR_CORRUPT ? ERR_OK : err;
 }
 
 static void drop(struct cn_core *core, struct cn_chain *chain, struct kv_batch *batch)
 {
-    if (chain->key_log.bytes == 0)
+    if (CN_KEY_LOG(chain)->bytes == 0)
         return;
     uint8_t from[KEY_BYTES];
     uint8_t to[KEY_BYTES];
@@ -66,8 +68,8 @@ static void drop(struct cn_core *core, struct cn_chain *chain, struct kv_batch *
     kv_batch_delete(batch, CN_FAMILY_META, cn_key_slice(&bounds));
     kv_batch_delete_range(batch, CN_FAMILY_META, record_key(chain->id, 0, from),
                           record_key(chain->id, UINT64_MAX, to));
-    core->key_log_bytes -= chain->key_log.bytes;
-    chain->key_log = (struct cn_key_log){0};
+    core->key_log_bytes -= CN_KEY_LOG(chain)->bytes;
+    *CN_KEY_LOG(chain) = (struct cn_key_log){0};
 }
 
 static size_t size_of(const struct cn_logged *logged)
@@ -86,8 +88,8 @@ static void put(struct cn_core *core, struct cn_chain *chain, const struct cn_lo
     kv_batch_put(batch, CN_FAMILY_META, record_key(chain->id, logged->origin.lsn, key),
                  slice_of(header, sizeof header), keys);
     buf_unref(keys);
-    chain->key_log.last = logged->origin.lsn;
-    chain->key_log.bytes += size_of(logged);
+    CN_KEY_LOG(chain)->last = logged->origin.lsn;
+    CN_KEY_LOG(chain)->bytes += size_of(logged);
     core->key_log_bytes += size_of(logged);
 }
 
@@ -100,12 +102,12 @@ static void append(struct cn_core *core, struct cn_chain *chain, struct origin p
     bool fits =
         logged->keys.length <= CN_KEY_LIST_BYTES_MAX &&
         core->key_log_bytes + size_of(&start) + size_of(logged) <= core->options.key_log_bytes_max;
-    if (!fits || chain->key_log.last != previous.lsn)
+    if (!fits || CN_KEY_LOG(chain)->last != previous.lsn)
         drop(core, chain, batch);
     if (!fits)
         return;
-    if (chain->key_log.bytes == 0) {
-        chain->key_log.first = previous.lsn;
+    if (CN_KEY_LOG(chain)->bytes == 0) {
+        CN_KEY_LOG(chain)->first = previous.lsn;
         put(core, chain, &start, batch);
     }
     put(core, chain, logged, batch);
@@ -164,7 +166,7 @@ void cn_key_log_applied(struct cn_core *core, struct cn_chain *chain, const stru
 
 void cn_key_log_write(struct cn_core *core, struct cn_chain *chain, struct kv_batch *batch)
 {
-    const struct cn_key_log *log = &chain->key_log;
+    const struct cn_key_log *log = CN_KEY_LOG(chain);
     if (log->bytes == 0)
         return;
     if (log->last != chain->apply_emitted || !cn_key_log_is_wanted(core, chain)) {

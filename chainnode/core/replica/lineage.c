@@ -37,7 +37,7 @@ enum err cn_lineage_read(const struct kv *kv, uint32_t chain, struct cn_lineage 
 
 enum err cn_lineage_load(struct cn_core *core, struct cn_chain *chain)
 {
-    return cn_lineage_read(&core->kv, chain->id, &chain->lineage);
+    return cn_lineage_read(&core->kv, chain->id, CN_LINEAGE(chain));
 }
 
 void cn_lineage_put(struct cn_chain *chain, uint64_t restart_epoch, uint32_t splits,
@@ -48,27 +48,27 @@ void cn_lineage_put(struct cn_chain *chain, uint64_t restart_epoch, uint32_t spl
     bytes_put_u32(value + 9, splits);
     struct cn_key key = key_of(chain->id);
     kv_batch_put(batch, CN_FAMILY_META, cn_key_slice(&key), slice_of(value, sizeof value), NULL);
-    chain->lineage =
+    *CN_LINEAGE(chain) =
         (struct cn_lineage){.is_known = true, .restart_epoch = restart_epoch, .splits = splits};
 }
 
 void cn_lineage_delete(struct cn_chain *chain, struct kv_batch *batch)
 {
     struct cn_key key = key_of(chain->id);
-    if (chain->lineage.is_known)
+    if (CN_LINEAGE(chain)->is_known)
         kv_batch_delete(batch, CN_FAMILY_META, cn_key_slice(&key));
-    chain->lineage = (struct cn_lineage){0};
+    *CN_LINEAGE(chain) = (struct cn_lineage){0};
 }
 
 static bool is_outdated(const struct cn_chain *chain)
 {
-    return chain->lineage.restart_epoch != cn_restart_epoch(chain) ||
-           (chain->lineage.is_known && chain->lineage.splits != chain->row.splits);
+    return CN_LINEAGE(chain)->restart_epoch != cn_restart_epoch(chain) ||
+           (CN_LINEAGE(chain)->is_known && CN_LINEAGE(chain)->splits != chain->row.splits);
 }
 
 bool cn_lineage_is_current(const struct cn_chain *chain)
 {
-    return !is_outdated(chain) && (chain->lineage.is_known || chain->row.splits == 0);
+    return !is_outdated(chain) && (CN_LINEAGE(chain)->is_known || chain->row.splits == 0);
 }
 
 /* Pending entries are written without a state record: none of the new history may come first. */
@@ -86,7 +86,7 @@ static bool awaits_resync(const struct cn_chain *chain)
 
 void cn_lineage_write(const struct cn_core *core, struct cn_chain *chain, struct kv_batch *batch)
 {
-    bool is_first = !chain->lineage.is_known && core->features >= FEATURES_RESCUE;
+    bool is_first = !CN_LINEAGE(chain)->is_known && core->features >= FEATURES_RESCUE;
     bool has_log = chain->role != CN_ROLE_NONE || (chain->is_log_kept && !chain->is_replaying);
     if (has_log && !awaits_resync(chain) && (is_first || is_outdated(chain)))
         cn_lineage_put(chain, cn_restart_epoch(chain), chain->row.splits, batch);
@@ -121,7 +121,7 @@ bool cn_row_has_live_member(const struct cn_core *core, const struct cn_row *row
 bool cn_is_new_to_restart(const struct cn_core *core, const struct cn_chain *chain)
 {
     bool is_by_restore = core->founding != 0 && cn_restart_epoch(chain) == core->founding + 1;
-    return !is_by_restore && cn_restart_epoch(chain) > chain->lineage.restart_epoch &&
+    return !is_by_restore && cn_restart_epoch(chain) > CN_LINEAGE(chain)->restart_epoch &&
            cn_is_restarted_since(chain, chain->applied);
 }
 
@@ -132,7 +132,8 @@ static bool is_ahead(const struct cn_chain *copy, const struct cn_row *row,
     struct wire_restart missed = {0};
     for (uint32_t i = 0; i < row->restarts_count; i++) {
         const struct wire_restart *restart = &row->restarts[i];
-        if (restart->epoch <= copy->lineage.restart_epoch || restart->epoch <= copy->applied.epoch)
+        if (restart->epoch <= CN_LINEAGE(copy)->restart_epoch ||
+            restart->epoch <= copy->applied.epoch)
             continue;
         if (missed.epoch == 0 || origin_compare(restart->position, missed.position) < 0)
             missed.position = restart->position;
@@ -154,7 +155,7 @@ bool cn_is_ahead_of_restart(const struct cn_core *core, const struct cn_chain *c
 
 uint32_t cn_copy_splits(const struct cn_core *core, const struct cn_chain *copy)
 {
-    uint32_t splits = copy->lineage.is_known ? copy->lineage.splits : copy->pruned;
+    uint32_t splits = CN_LINEAGE(copy)->is_known ? CN_LINEAGE(copy)->splits : copy->pruned;
     uint64_t founded = cn_chains_founded(core);
     while (founded != 0 && copy->id >= founded << splits)
         splits++;
@@ -197,12 +198,12 @@ bool cn_needs_share_of(const struct cn_core *core, const struct cn_chain *chain,
 static bool is_better(const struct cn_chain *chain, const struct cn_chain *source)
 {
     if ((chain->role != CN_ROLE_NONE && !awaits_resync(chain)) || chain->is_log_kept ||
-        chain->is_half || chain->is_halted || chain->is_undeletable || chain->lineage.is_known)
+        chain->is_half || chain->is_halted || chain->is_undeletable || CN_LINEAGE(chain)->is_known)
         return false;
     if (!chain->is_on_disk || (chain->is_syncing && origin_is_none(chain->applied)))
         return true;
     int order = origin_compare(chain->applied, source->applied);
-    return source->lineage.is_known && source->is_complete &&
+    return CN_LINEAGE(source)->is_known && source->is_complete &&
            (order < 0 || (order == 0 && !chain->is_complete));
 }
 
@@ -240,7 +241,7 @@ bool cn_has_share_to_give(const struct cn_core *core, const struct cn_chain *cop
 
 static bool is_in_job(const struct cn_core *core, const struct cn_chain *chain)
 {
-    const struct cn_rescue_job *job = &core->rescue.job;
+    const struct cn_rescue_job *job = &CN_RESCUE(core)->job;
     return chain->is_replaying || cn_set_aside_moving(core, chain->id) != NULL ||
            ((job->kind == CN_JOB_SPLIT || job->kind == CN_JOB_SET_ASIDE) &&
             (job->from == chain->id || job->to == chain->id));

@@ -7,7 +7,7 @@
 #ifndef CATENA_CHAINNODE_CORE_LINEAGE_H
 #define CATENA_CHAINNODE_CORE_LINEAGE_H
 
-#include "chainnode/core/types/cn_internal.h"
+#include "chainnode/core/replica/structs.h"
 
 enum err cn_lineage_read(const struct kv *kv, uint32_t chain, struct cn_lineage *ret_lineage);
 enum err cn_lineage_load(struct cn_core *core, struct cn_chain *chain);

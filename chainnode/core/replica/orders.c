@@ -1,10 +1,11 @@
 #include "chainnode/core/replica/orders.h"
 
 #include "chainnode/core/replica/lease.h"
+#include "chainnode/core/replica/structs.h"
 
 void cn_orders_heard(struct cn_core *core, const struct wire_beat_reply *reply)
 {
-    struct cn_orders *orders = &core->orders;
+    struct cn_orders *orders = CN_ORDERS(core);
     if (reply->beat < orders->beat)
         return;
     orders->beat = reply->beat;
@@ -21,8 +22,8 @@ void cn_orders_heard(struct cn_core *core, const struct wire_beat_reply *reply)
 
 bool cn_is_ordered(const struct cn_core *core, const struct wire_retired *name)
 {
-    for (uint32_t i = 0; i < core->orders.count; i++) {
-        const struct wire_retired *order = &core->orders.items[i];
+    for (uint32_t i = 0; i < CN_ORDERS(core)->count; i++) {
+        const struct wire_retired *order = &CN_ORDERS(core)->items[i];
         if (order->kind == name->kind && order->subject == name->subject &&
             order->part == name->part && order->epoch == name->epoch)
             return cn_lease_is_valid(core);

@@ -2,7 +2,7 @@
 #ifndef CATENA_CHAINNODE_CORE_READ_WAIT_H
 #define CATENA_CHAINNODE_CORE_READ_WAIT_H
 
-#include "chainnode/core/types/cn_internal.h"
+#include "chainnode/core/replica/structs.h"
 
 /* OK if this node may answer any strong read of the chain at that epoch now (R14): the tail. */
 enum err cn_read_authority(const struct cn_core *core, const struct cn_chain *chain,

@@ -4,6 +4,7 @@
 #include "chainnode/core/format/disk_chains.h"
 #include "chainnode/core/format/rows_codec.h"
 #include "chainnode/core/format/set_aside_stored.h"
+#include "chainnode/core/replica/structs.h"
 
 enum { FORMAT = 1, KEY_BYTES = 6, HEAD_BYTES = 8, RECORD_BYTES = HEAD_BYTES + 8 * 8 };
 
@@ -69,7 +70,7 @@ enum err cn_set_aside_load(struct cn_core *core)
         }
         struct cn_set_aside *aside = mem_alloc(sizeof *aside);
         *aside = read;
-        (void)map_put(&core->rescue.set_aside, aside->copy.number, aside);
+        (void)map_put(&CN_RESCUE(core)->set_aside, aside->copy.number, aside);
     }
     return kv_scan_end(&rows);
 }
@@ -119,18 +120,18 @@ void cn_set_aside_release(struct cn_core *core)
 {
     size_t cursor = 0;
     struct cn_set_aside *aside;
-    while ((aside = map_next(&core->rescue.set_aside, &cursor, NULL)) != NULL)
+    while ((aside = map_next(&CN_RESCUE(core)->set_aside, &cursor, NULL)) != NULL)
         mem_free(aside);
-    map_release(&core->rescue.set_aside);
+    map_release(&CN_RESCUE(core)->set_aside);
 }
 
 struct cn_set_aside *cn_set_aside_add(struct cn_core *core)
 {
     struct cn_set_aside *aside = mem_calloc(1, sizeof *aside);
     aside->copy.number = CN_SET_ASIDE_FIRST;
-    while (map_get(&core->rescue.set_aside, aside->copy.number) != NULL)
+    while (map_get(&CN_RESCUE(core)->set_aside, aside->copy.number) != NULL)
         aside->copy.number++;
-    (void)map_put(&core->rescue.set_aside, aside->copy.number, aside);
+    (void)map_put(&CN_RESCUE(core)->set_aside, aside->copy.number, aside);
     return aside;
 }
 
@@ -138,14 +139,14 @@ void cn_set_aside_remove(struct cn_core *core, struct cn_set_aside *aside, struc
 {
     struct cn_key key = key_of(aside->copy.number);
     kv_batch_delete(batch, CN_FAMILY_META, cn_key_slice(&key));
-    mem_free(map_remove(&core->rescue.set_aside, aside->copy.number));
+    mem_free(map_remove(&CN_RESCUE(core)->set_aside, aside->copy.number));
 }
 
 struct cn_set_aside *cn_set_aside_moving(const struct cn_core *core, uint32_t chain)
 {
     size_t cursor = 0;
     struct cn_set_aside *aside;
-    while ((aside = map_next(&core->rescue.set_aside, &cursor, NULL)) != NULL)
+    while ((aside = map_next(&CN_RESCUE(core)->set_aside, &cursor, NULL)) != NULL)
         if (aside->copy.chain == chain && aside->copy.state == WIRE_COPY_MOVING)
             return aside;
     return NULL;
@@ -153,10 +154,10 @@ struct cn_set_aside *cn_set_aside_moving(const struct cn_core *core, uint32_t ch
 
 struct wire_set_aside cn_set_aside_summary(const struct cn_core *core)
 {
-    struct wire_set_aside summary = {.waiting = core->rescue.waiting};
+    struct wire_set_aside summary = {.waiting = CN_RESCUE(core)->waiting};
     size_t cursor = 0;
     const struct cn_set_aside *aside;
-    while ((aside = map_next(&core->rescue.set_aside, &cursor, NULL)) != NULL) {
+    while ((aside = map_next(&CN_RESCUE(core)->set_aside, &cursor, NULL)) != NULL) {
         if (aside->copy.state != WIRE_COPY_DISCARDING)
             summary.flags |= aside->copy.flags & WIRE_COPY_UNREADABLE;
         if (aside->copy.state == WIRE_COPY_MOVING)
@@ -166,7 +167,7 @@ struct wire_set_aside cn_set_aside_summary(const struct cn_core *core)
         summary.undecided++;
         summary.objects += aside->copy.objects;
     }
-    if (core->is_full && (summary.waiting > 0 || core->rescue.job.kind == CN_JOB_SPLIT))
+    if (core->is_full && (summary.waiting > 0 || CN_RESCUE(core)->job.kind == CN_JOB_SPLIT))
         summary.flags |= WIRE_COPY_NO_SPACE;
     return summary;
 }

@@ -3,6 +3,7 @@
 #include "chainnode/core/format/stored_snapshot.h"
 #include "chainnode/core/replica/deletions.h"
 #include "chainnode/core/replica/stored_map.h"
+#include "chainnode/core/replica/structs.h"
 #include "chainnode/core/state/effects.h"
 #include "chainnode/core/state/map.h"
 #include "wire/generation.h"
@@ -13,7 +14,7 @@ struct snapshot {
     bool is_listed; /* by the installed map; otherwise it is left from an earlier one */
 };
 
-static bool is_in_gap(const struct cn_snapshots *catalog, uint64_t map_version, uint64_t id)
+static bool is_in_gap(const struct cn_catalog *catalog, uint64_t map_version, uint64_t id)
 {
     return wire_is_in_gap(catalog->gaps, catalog->gaps_count, map_version, id) &&
            !PLANTED(R91_UNKNOWN_IS_DELETED);
@@ -21,7 +22,7 @@ static bool is_in_gap(const struct cn_snapshots *catalog, uint64_t map_version, 
 
 /* ---- the catalog in memory ---- */
 
-static void forget(struct cn_snapshots *catalog, uint64_t id)
+static void forget(struct cn_catalog *catalog, uint64_t id)
 {
     struct snapshot *snapshot = map_remove(&catalog->by_id, id);
     if (snapshot == NULL)
@@ -35,7 +36,7 @@ static void forget(struct cn_snapshots *catalog, uint64_t id)
     mem_free(snapshot);
 }
 
-static void remember(struct cn_snapshots *catalog, const struct wire_map_snapshot *info,
+static void remember(struct cn_catalog *catalog, const struct wire_map_snapshot *info,
                      bool is_listed)
 {
     forget(catalog, info->id);
@@ -68,13 +69,13 @@ static void free_values(struct map *map)
 
 void cn_catalog_free(struct cn_core *core)
 {
-    free_values(&core->snapshots.by_id);
-    free_values(&core->snapshots.buckets);
+    free_values(&CN_CATALOG(core)->by_id);
+    free_values(&CN_CATALOG(core)->buckets);
 }
 
 void cn_catalog_load(struct cn_core *core)
 {
-    struct cn_snapshots *catalog = &core->snapshots;
+    struct cn_catalog *catalog = CN_CATALOG(core);
     struct cn_key from = cn_key_stored_snapshot(0);
     struct cn_key to = cn_key_stored_snapshot(UINT64_MAX);
     struct kv_scan records =
@@ -94,8 +95,8 @@ void cn_catalog_load(struct cn_core *core)
 /* The masters answer their client only when the change is on the nodes' disks. */
 static struct kv_batch *batch_for(struct cn_core *core, const struct wire_config *config)
 {
-    core->snapshots.is_stored = true;
-    core->snapshots.changed_version = config->version;
+    CN_CATALOG(core)->is_stored = true;
+    CN_CATALOG(core)->changed_version = config->version;
     core->is_map_wanted = true;
     return cn_stored_map_batch(core);
 }
@@ -103,7 +104,7 @@ static struct kv_batch *batch_for(struct cn_core *core, const struct wire_config
 /* A complete map replaces everything but the snapshots that its masters cannot know (R91). */
 static void start_over(struct cn_core *core, const struct wire_config *first)
 {
-    struct cn_snapshots *catalog = &core->snapshots;
+    struct cn_catalog *catalog = CN_CATALOG(core);
     catalog->deletions++;
     if (!catalog->is_stored && first->snapshot_gaps_count == 0)
         return;
@@ -133,7 +134,7 @@ static void start_over(struct cn_core *core, const struct wire_config *first)
 
 static void install_page(struct cn_core *core, const struct wire_config *page)
 {
-    struct cn_snapshots *catalog = &core->snapshots;
+    struct cn_catalog *catalog = CN_CATALOG(core);
     for (uint32_t i = 0; i < page->snapshots_count; i++) {
         const struct wire_map_snapshot *info = &page->snapshots[i];
         bool is_gone = info->state == WIRE_SNAPSHOT_GONE;
@@ -150,41 +151,42 @@ static void install_page(struct cn_core *core, const struct wire_config *page)
     }
 }
 
-static void find_holds(struct cn_snapshots *catalog)
+static void find_holds(struct cn_core *core)
 {
+    const struct cn_catalog *catalog = CN_CATALOG(core);
     size_t cursor = 0;
     const struct snapshot *snapshot;
-    catalog->holds_count = 0;
-    while (catalog->holds_count < ARRAY_COUNT(catalog->holds) &&
+    core->holds_count = 0;
+    while (core->holds_count < ARRAY_COUNT(core->holds) &&
            (snapshot = map_next(&catalog->by_id, &cursor, NULL)) != NULL)
         if (snapshot->info.state == WIRE_SNAPSHOT_HOLDING)
-            catalog->holds[catalog->holds_count++] =
+            core->holds[core->holds_count++] =
                 (struct cn_hold){.snapshot = snapshot->info.id, .bucket = snapshot->info.bucket};
 }
 
 void cn_catalog_install(struct cn_core *core, const struct wire_config *last)
 {
-    struct cn_snapshots *catalog = &core->snapshots;
+    struct cn_catalog *catalog = CN_CATALOG(core);
     if (last->from_version == 0)
         start_over(core, core->pages_count > 0 ? &core->pages[0].u.config : last);
     for (uint32_t i = 0; i < core->pages_count; i++)
         install_page(core, &core->pages[i].u.config);
     install_page(core, last);
     /* Any map resets the reports of cuts: it may make this node the head of another chain. */
-    if (catalog->changed_version == last->version || catalog->holds_count > 0)
-        find_holds(catalog);
+    if (catalog->changed_version == last->version || core->holds_count > 0)
+        find_holds(core);
 }
 
 void cn_catalog_report(struct cn_core *core, struct wire_heartbeat *beat)
 {
-    if (core->snapshots.unknown_count == 0 || core->map_version == 0)
+    if (CN_CATALOG(core)->unknown_count == 0 || core->map_version == 0)
         return;
     struct wire_map_snapshot *offers =
         cn_arena_alloc(core, WIRE_SNAPSHOTS_OFFERED_MAX * sizeof *offers);
     size_t cursor = 0;
     const struct snapshot *snapshot;
     while (beat->unknown_snapshots_count < WIRE_SNAPSHOTS_OFFERED_MAX &&
-           (snapshot = map_next(&core->snapshots.by_id, &cursor, NULL)) != NULL)
+           (snapshot = map_next(&CN_CATALOG(core)->by_id, &cursor, NULL)) != NULL)
         if (!snapshot->is_listed && cn_bucket(core, snapshot->info.bucket) != NULL)
             offers[beat->unknown_snapshots_count++] = snapshot->info;
     beat->unknown_snapshots = offers;
@@ -195,7 +197,7 @@ void cn_catalog_report(struct cn_core *core, struct wire_heartbeat *beat)
 enum err cn_snapshot_state(const struct cn_core *core, uint64_t bucket, uint64_t id,
                            uint64_t map_version)
 {
-    const struct snapshot *snapshot = map_get(&core->snapshots.by_id, id);
+    const struct snapshot *snapshot = map_get(&CN_CATALOG(core)->by_id, id);
     if (snapshot == NULL)
         return core->map_version < id || core->map_version < map_version ? ERR_NOT_READY
                                                                          : ERR_NO_BUCKET;
@@ -206,7 +208,7 @@ enum err cn_snapshot_state(const struct cn_core *core, uint64_t bucket, uint64_t
 
 bool cn_snapshot_is_deleted(const struct cn_core *core, uint64_t id)
 {
-    const struct snapshot *snapshot = map_get(&core->snapshots.by_id, id);
+    const struct snapshot *snapshot = map_get(&CN_CATALOG(core)->by_id, id);
     if (snapshot != NULL)
         return snapshot->info.state == WIRE_SNAPSHOT_GONE;
     return cn_is_deleted(core, WIRE_DELETED_SNAPSHOT, id);
@@ -215,7 +217,7 @@ bool cn_snapshot_is_deleted(const struct cn_core *core, uint64_t id)
 const struct wire_map_snapshot *cn_snapshot_next(const struct cn_core *core, size_t *cursor)
 {
     const struct snapshot *snapshot;
-    while ((snapshot = map_next(&core->snapshots.by_id, cursor, NULL)) != NULL)
+    while ((snapshot = map_next(&CN_CATALOG(core)->by_id, cursor, NULL)) != NULL)
         if (snapshot->info.state == WIRE_SNAPSHOT_READY)
             return &snapshot->info;
     return NULL;
@@ -223,5 +225,5 @@ const struct wire_map_snapshot *cn_snapshot_next(const struct cn_core *core, siz
 
 bool cn_bucket_has_snapshots(const struct cn_core *core, uint64_t bucket)
 {
-    return map_get(&core->snapshots.buckets, bucket) != NULL;
+    return map_get(&CN_CATALOG(core)->buckets, bucket) != NULL;
 }

@@ -7,6 +7,7 @@
 #include "chainnode/core/format/stored_deletion.h"
 #include "chainnode/core/format/stored_group.h"
 #include "chainnode/core/format/stored_snapshot.h"
+#include "chainnode/core/replica/structs.h"
 #include "chainnode/core/state/effects.h"
 
 enum {
@@ -69,7 +70,7 @@ uint64_t cn_stored_map_due_us(const struct cn_core *core)
 
 static bool are_snapshots_synced(const struct cn_core *core)
 {
-    return core->synced_map >= core->snapshots.changed_version;
+    return core->synced_map >= CN_CATALOG(core)->changed_version;
 }
 
 void cn_stored_map_synced(struct cn_core *core, uint64_t version)
@@ -218,11 +219,11 @@ static void put_trust(struct cn_core *core, const struct wire_config *config)
 /* R104: an older map replaces the stored one, but the next process must distrust it too. */
 static void put_watermark(struct cn_core *core, uint64_t version)
 {
-    bool uses_coding = core->fragments.holder != NULL || core->groups.by_id.count > 0;
-    if (!uses_coding || version >= core->fragments.map_at_start)
+    bool uses_coding = core->holder != NULL || core->groups.by_id.count > 0;
+    if (!uses_coding || version >= core->map_at_start)
         return;
     uint8_t value[NUMBER_BYTES] = {FORMAT};
-    bytes_put_u64(value + 1, core->fragments.map_at_start);
+    bytes_put_u64(value + 1, core->map_at_start);
     put(core, key_of('w'), value, sizeof value);
 }
 
@@ -359,7 +360,7 @@ enum err cn_stored_map_load(struct cn_core *core)
     core->term_id = read_term_id(&core->kv, core->stored_map);
     row = read_optional(&core->kv, 'w', NUMBER_BYTES, NUMBER_BYTES);
     uint64_t watermark = row != NULL ? bytes_get_u64(row->data + 1) : 0;
-    core->fragments.map_at_start = watermark > core->stored_map ? watermark : core->stored_map;
+    core->map_at_start = watermark > core->stored_map ? watermark : core->stored_map;
     buf_unref(row);
     return err;
 }

@@ -1,10 +1,8 @@
-/* The state of replica/: a replica's lineage, and reads that wait. */
+/* The state of replica/: a replica's lineage, reads that wait, and what the map has deleted. */
 #ifndef CATENA_CHAINNODE_CORE_REPLICA_STRUCTS_H
 #define CATENA_CHAINNODE_CORE_REPLICA_STRUCTS_H
 
-#include "base/list.h"
-#include "base/map.h"
-#include "chainnode/core/cn_core.h"
+#include "chainnode/core/integrity/structs.h"
 
 enum {
     CN_SPLITS_MAX = 16,            /* of one chain that became BOUND_CHAINS */
@@ -41,11 +39,23 @@ struct cn_deletions {
     uint64_t report_due_us; /* obedience is not reported again before */
 };
 
-/* For each job of a head that cleans up after buckets: the version of the map under which its last
- * pass began that left nothing to delete (R150). */
-struct cn_obedience {
-    uint64_t uploads;
-    uint64_t sweep;
+/* The retired copies that the leader's latest reply orders this node to delete (R147). */
+struct cn_orders {
+    struct wire_retired *items; /* owned */
+    uint32_t count;
+    uint64_t beat; /* that the reply answered */
+};
+
+/* What the installed map says of snapshots. */
+struct cn_catalog {
+    struct map by_id;       /* the catalog (snapshot_catalog.h) */
+    struct map buckets;     /* bucket -> uint32_t, the number of its snapshots that are ready */
+    uint32_t unknown_count; /* snapshots that the masters' map does not list */
+    struct wire_snapshot_gap gaps[WIRE_SNAPSHOT_GAPS_MAX];
+    uint32_t gaps_count;
+    bool is_stored;           /* the stored map may have snapshots or gaps */
+    uint64_t changed_version; /* of the newest map that changed the catalog */
+    uint64_t deletions;       /* counts the maps that may have deleted a snapshot */
 };
 
 /* See single_writes.h. */
@@ -54,5 +64,59 @@ struct cn_single_writes {
     uint64_t first_us;
     uint64_t last_us;
 };
+
+/* The one stale copy that is being split, set aside or discarded (R62). */
+struct cn_rescue_job {
+    enum { CN_JOB_NONE, CN_JOB_SPLIT, CN_JOB_SET_ASIDE, CN_JOB_DISCARD } kind;
+    enum {
+        CN_JOB_BEGIN,
+        CN_JOB_DELETE,
+        CN_JOB_RECORDS,
+        CN_JOB_CHUNKS,
+        CN_JOB_END,
+        CN_JOB_DONE
+    } phase;
+    uint32_t from;           /* the chain whose records are read */
+    uint32_t to;             /* the chain or set-aside copy that is written */
+    uint32_t splits;         /* SPLIT: of `to` when the job began */
+    bool is_incomplete;      /* some records or chunks were missing or unreadable */
+    struct content_sum seen; /* SPLIT: of all records of `from` that were read */
+    unsigned step;           /* index in the order of families */
+    struct cn_key cursor;    /* the first key that the phase has not finished */
+    uint32_t upload; /* CHUNKS: this many uploads of the record at the cursor are finished */
+    uint32_t chunk;  /* CHUNKS: the next chunk of the next upload */
+    uint64_t token;  /* the job goes on when this batch is stored */
+    uint64_t due_us;
+};
+
+struct cn_rescue {
+    struct cn_rescue_job job;
+    struct map set_aside; /* number -> struct cn_set_aside */
+    bool is_look_due;     /* a row or a stale copy has changed */
+    bool has_dirty;       /* the record of some set-aside copy has to be written */
+    uint32_t waiting;     /* stale copies that will be set aside */
+};
+
+struct cn_core_replica {
+    struct cn_core_integrity below;
+    struct cn_deletions deletions;
+    struct cn_orders orders;
+    struct cn_catalog catalog;
+    struct cn_single_writes single;
+    struct cn_rescue rescue;
+};
+#define CN_DELETIONS(core) (&CN_CORE_FLOOR(replica, core)->deletions)
+#define CN_ORDERS(core) (&CN_CORE_FLOOR(replica, core)->orders)
+#define CN_CATALOG(core) (&CN_CORE_FLOOR(replica, core)->catalog)
+#define CN_SINGLE_WRITES(core) (&CN_CORE_FLOOR(replica, core)->single)
+#define CN_RESCUE(core) (&CN_CORE_FLOOR(replica, core)->rescue)
+
+struct cn_chain_replica {
+    struct cn_chain_integrity below;
+    struct cn_lineage lineage;
+    struct cn_key_log key_log;
+};
+#define CN_LINEAGE(chain) (&CN_CHAIN_FLOOR(replica, chain)->lineage)
+#define CN_KEY_LOG(chain) (&CN_CHAIN_FLOOR(replica, chain)->key_log)
 
 #endif

@@ -2,6 +2,7 @@
 
 #include "chainnode/core/integrity/bad_chunks.h"
 #include "chainnode/core/integrity/proof.h"
+#include "chainnode/core/integrity/structs.h"
 #include "chainnode/core/replica/halt.h"
 #include "chainnode/core/replica/positions.h"
 #include "chainnode/core/resync/sync_source.h"
@@ -50,7 +51,8 @@ void cn_idle_chain(struct cn_core *core, struct cn_chain *chain, bool is_forced)
         cn_proof_want(core, chain); /* the first sum of an old store */
     if (chain->proof.is_rotten && cn_is_serving(chain) && !chain->proof.is_running)
         cn_proof_want(core, chain);
-    if (chain->bad.is_overflowed && chain->bad.count == chain->bad.lost && cn_is_serving(chain) &&
+    if (CN_BAD_CHUNKS(chain)->is_overflowed &&
+        CN_BAD_CHUNKS(chain)->count == CN_BAD_CHUNKS(chain)->lost && cn_is_serving(chain) &&
         cn_bad_have_room(core, chain) && !chain->proof.is_running)
         cn_proof_want_now(core, chain); /* for the corrupt chunks that the list had no room for */
     if (cn_is_tail(chain))

@@ -1,6 +1,7 @@
 #include "chainnode/core/replication/recv_forward.h"
 
 #include "base/planted.h"
+#include "chainnode/core/chunks/structs.h"
 #include "chainnode/core/objects/object.h"
 #include "chainnode/core/objects/retention.h"
 #include "chainnode/core/replica/halt.h"

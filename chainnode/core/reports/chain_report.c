@@ -4,6 +4,7 @@
 #include "chainnode/core/integrity/bad_chunks.h"
 #include "chainnode/core/integrity/proof.h"
 #include "chainnode/core/replica/lineage.h"
+#include "chainnode/core/resync/structs.h"
 #include "chainnode/core/split/twin.h"
 #include "chainnode/core/state/losses.h"
 #include "chainnode/core/state/state.h"
@@ -47,13 +48,14 @@ static uint32_t report_flags(const struct cn_core *core, const struct cn_chain *
     else if (chain->proof.is_proven && cn_is_serving(chain) &&
              (chain->proof.has_read_values || cn_repair_is_on(core)))
         flags |= WIRE_REPORT_PROVEN;
-    if (chain->role != CN_ROLE_NONE && chain->bad.count > 0)
+    if (chain->role != CN_ROLE_NONE && CN_BAD_CHUNKS(chain)->count > 0)
         flags |= WIRE_REPORT_CORRUPT;
-    if (cn_is_serving(chain) && (chain->bad.lost > 0 || chain->lost.is_lost))
+    if (cn_is_serving(chain) && (CN_BAD_CHUNKS(chain)->lost > 0 || chain->lost.is_lost))
         flags |= WIRE_REPORT_LOST;
     if (cn_is_serving(chain) && core->features >= FEATURES_LOSSES)
         flags |= loss_flags(chain);
-    if (!cn_is_serving(chain) && chain->epoch != 0 && chain->donor.spare_epoch == chain->epoch)
+    if (!cn_is_serving(chain) && chain->epoch != 0 &&
+        CN_STALE_DONOR(chain)->spare_epoch == chain->epoch)
         flags |= WIRE_REPORT_SPARE;
     if (chain->role == CN_ROLE_NONE && chain->is_on_disk && core->features >= FEATURES_LOSSES &&
         cn_copy_splits(core, chain) < chain->row.splits)

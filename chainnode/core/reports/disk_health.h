@@ -3,7 +3,7 @@
 #ifndef CATENA_CHAINNODE_CORE_DISK_HEALTH_H
 #define CATENA_CHAINNODE_CORE_DISK_HEALTH_H
 
-#include "chainnode/core/types/cn_internal.h"
+#include "chainnode/core/reports/structs.h"
 
 void cn_disk_stored(struct cn_core *core, const struct cn_store *store);
 void cn_disk_tell(const struct cn_core *core, struct wire_heartbeat *beat);

@@ -13,6 +13,7 @@
 #include "chainnode/core/state/membership.h"
 #include "chainnode/core/state/state.h"
 #include "chainnode/core/types/spaces.h"
+#include "chainnode/core/write/structs.h"
 
 enum { FOREIGN_PASSED_MAX = 1024 };
 
@@ -20,9 +21,9 @@ enum { FOREIGN_PASSED_MAX = 1024 };
 static bool needs_blocked_key(const struct cn_core *core, const struct cn_update *update)
 {
     if (update->kind == WIRE_ENTRY_OPEN)
-        return blocked_keys_cover(core->blocked_keys, update->open.meta);
+        return blocked_keys_cover(CN_WRITERS(core)->blocked_keys, update->open.meta);
     return update->kind == WIRE_ENTRY_PUT &&
-           blocked_keys_cover(core->blocked_keys, update->put.value.meta);
+           blocked_keys_cover(CN_WRITERS(core)->blocked_keys, update->put.value.meta);
 }
 
 /* Of an entry that was admitted under an older map, and is not settled. */
@@ -66,7 +67,7 @@ static bool has_uncommitted_intent(const struct cn_core *core, const struct cn_c
             continue;
         for (uint32_t i = 0; i < txn->record.parts_count; i++) {
             const struct cn_bucket *bucket = cn_bucket(core, txn->record.parts[i].bucket);
-            if (blocked_keys_cover(core->blocked_keys, txn->record.parts[i].value.meta))
+            if (blocked_keys_cover(CN_WRITERS(core)->blocked_keys, txn->record.parts[i].value.meta))
                 return true;
             if (bucket != NULL &&
                 (bucket->state == WIRE_BUCKET_DELETING || bucket->history > txn->map_version))
@@ -102,7 +103,8 @@ static enum err look_for_versions(const struct cn_core *core, const struct cn_ch
         cn_losses_meet_buckets(chain, shadow, shadow, CN_PRESENT) ||
         cn_intents_hide_prefix(chain, bucket, slice_of(NULL, 0), UINT64_MAX))
         return ERR_BUCKET_NOT_EMPTY; /* for all that is known here */
-    enum err err = chain->counts.id == 0 ? ERR_OK : cn_counts_newest(core, chain, shadow, &counted);
+    enum err err =
+        CN_COUNTS(chain)->id == 0 ? ERR_OK : cn_counts_newest(core, chain, shadow, &counted);
     if (err != ERR_OK)
         return err;
     struct cn_key from = cn_key_object(chain->id, shadow, slice_of(NULL, 0));
@@ -126,8 +128,9 @@ static enum err look_for_locks(const struct cn_core *core, const struct cn_chain
 {
     uint64_t space = cn_in_space(CN_SPACE_LOCKS, bucket);
     struct cn_count_row counted = {0};
-    enum err err = chain->counts.id == 0 ? ERR_OK : cn_counts_newest(core, chain, space, &counted);
-    if (err != ERR_OK || (chain->counts.id != 0 && counted.rows == 0))
+    enum err err =
+        CN_COUNTS(chain)->id == 0 ? ERR_OK : cn_counts_newest(core, chain, space, &counted);
+    if (err != ERR_OK || (CN_COUNTS(chain)->id != 0 && counted.rows == 0))
         return err;
     struct cn_key from = cn_key_object(chain->id, space, slice_of(NULL, 0));
     struct cn_key to = cn_key_object(chain->id, space + 1, slice_of(NULL, 0));

@@ -4,6 +4,7 @@
 #include "chainnode/core/snapshot/collect.h"
 #include "chainnode/core/state/membership.h"
 #include "chainnode/core/state/state.h"
+#include "chainnode/core/write/structs.h"
 
 enum { PERIOD_US = 1000000 };
 
@@ -19,7 +20,7 @@ static uint64_t obeyed_by_chain(const struct cn_core *core, const struct cn_chai
         return chain->is_on_disk && !cn_is_serving(chain) ? 0 : UINT64_MAX;
     if (!cn_collection_is_done(core, chain))
         return 0;
-    return lower(chain->obedience.uploads, chain->obedience.sweep);
+    return lower(CN_OBEDIENCE(chain)->uploads, CN_OBEDIENCE(chain)->sweep);
 }
 
 static bool has_slot_of(const struct cn_core *core, uint64_t group)
@@ -32,7 +33,7 @@ static bool has_slot_of(const struct cn_core *core, uint64_t group)
 
 static uint64_t obeyed_by_holder(const struct cn_core *core)
 {
-    const struct map *by_id = core->deletions.by_id;
+    const struct map *by_id = CN_DELETIONS(core)->by_id;
     uint64_t version = UINT64_MAX;
     const struct wire_deletion *record;
     for (size_t at = 0; (record = map_next(&by_id[WIRE_DELETED_GROUP], &at, NULL)) != NULL;)
@@ -46,7 +47,7 @@ static uint64_t obeyed_by_holder(const struct cn_core *core)
 
 void cn_obedience_report(struct cn_core *core, struct wire_heartbeat *beat)
 {
-    struct cn_deletions *all = &core->deletions;
+    struct cn_deletions *all = CN_DELETIONS(core);
     size_t count = 0;
     for (unsigned kind = 0; kind < WIRE_DELETION_KINDS; kind++)
         count += all->by_id[kind].count;

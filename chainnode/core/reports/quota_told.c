@@ -2,6 +2,7 @@
 
 #include "chainnode/core/integrity/usage.h"
 #include "chainnode/core/objects/recount.h"
+#include "chainnode/core/objects/structs.h"
 #include "chainnode/core/state/effects.h"
 #include "chainnode/core/state/state.h"
 #include "chainnode/core/write/quota.h"
@@ -32,7 +33,7 @@ static void tell(struct cn_core *core, const struct cn_quota *quota, const struc
                  struct cn_usage *usage, struct telling *telling)
 {
     bool is_news = !usage->is_told || !is_same(&usage->told, &usage->now);
-    bool is_answered = usage->told_beat <= core->quotas.replied;
+    bool is_answered = usage->told_beat <= CN_QUOTAS(core)->replied;
     if (!is_news && is_answered)
         return;
     telling->is_answered = false;
@@ -73,7 +74,7 @@ static void tell_bucket(struct cn_core *core, struct cn_quota *quota, struct tel
         if (cn_recount_awaits_parts(core, chain)) {
             telling->is_answered = false;
             telling->is_complete = false;
-            core->recount.plan_us = 0;
+            CN_RECOUNT(core)->plan_us = 0;
             continue;
         }
         tell(core, quota, chain, cn_usage_of(core, quota, chain), telling);
@@ -84,13 +85,13 @@ static void touch_all(struct cn_core *core)
 {
     size_t cursor = 0;
     struct cn_quota *quota;
-    while ((quota = map_next(&core->quotas.buckets, &cursor, NULL)) != NULL)
+    while ((quota = map_next(&CN_QUOTAS(core)->buckets, &cursor, NULL)) != NULL)
         cn_usage_touch(core, quota);
 }
 
 void cn_quotas_tell(struct cn_core *core, struct wire_heartbeat *beat)
 {
-    struct cn_quotas *quotas = &core->quotas;
+    struct cn_quotas *quotas = CN_QUOTAS(core);
     quotas->has_more = false;
     if (quotas->term == 0)
         return;
@@ -136,7 +137,7 @@ static void report_again(struct cn_core *core, struct cn_quota *quota)
  * room holds until this one knows better. */
 static void begin_term(struct cn_core *core, uint64_t term)
 {
-    struct cn_quotas *quotas = &core->quotas;
+    struct cn_quotas *quotas = CN_QUOTAS(core);
     quotas->term = term;
     quotas->term_beat = core->beat;
     quotas->heard = 0;
@@ -180,7 +181,7 @@ static void take_room(struct cn_quota *quota, const struct wire_room *room)
 
 static void hear(struct cn_core *core, const struct wire_room *room)
 {
-    struct cn_quota *quota = map_get(&core->quotas.buckets, room->bucket);
+    struct cn_quota *quota = map_get(&CN_QUOTAS(core)->buckets, room->bucket);
     if (room->flags == 0) {
         if (quota != NULL)
             cn_usage_forget(core, quota);
@@ -191,13 +192,13 @@ static void hear(struct cn_core *core, const struct wire_room *room)
         quota->bucket = room->bucket;
         list_init(&quota->stale);
         map_init(&quota->usages);
-        (void)map_put(&core->quotas.buckets, room->bucket, quota);
+        (void)map_put(&CN_QUOTAS(core)->buckets, room->bucket, quota);
         cn_usage_touch(core, quota);
         core->is_beat_wanted = true;
     }
-    if (quota->term != core->quotas.term)
+    if (quota->term != CN_QUOTAS(core)->term)
         quota->missing = 0; /* this leader may lack other chains than the last one */
-    quota->term = core->quotas.term;
+    quota->term = CN_QUOTAS(core)->term;
     if ((room->flags & WIRE_ROOM_KNOWN) != 0)
         take_room(quota, room);
     else /* the quota may have been removed and set again, which drops the leader's figures */
@@ -207,21 +208,21 @@ static void hear(struct cn_core *core, const struct wire_room *room)
 static void sweep_leftovers(struct cn_core *core)
 {
     struct cn_quota **gone =
-        cn_arena_alloc(core, (core->quotas.buckets.count + 1) * sizeof(struct cn_quota *));
+        cn_arena_alloc(core, (CN_QUOTAS(core)->buckets.count + 1) * sizeof(struct cn_quota *));
     size_t count = 0;
     size_t cursor = 0;
     struct cn_quota *quota;
-    while ((quota = map_next(&core->quotas.buckets, &cursor, NULL)) != NULL)
-        if (quota->term != core->quotas.term)
+    while ((quota = map_next(&CN_QUOTAS(core)->buckets, &cursor, NULL)) != NULL)
+        if (quota->term != CN_QUOTAS(core)->term)
             gone[count++] = quota;
     while (count > 0)
         cn_usage_forget(core, gone[--count]);
-    core->quotas.has_leftovers = false;
+    CN_QUOTAS(core)->has_leftovers = false;
 }
 
 void cn_quotas_heard(struct cn_core *core, const struct wire_beat_reply *reply)
 {
-    struct cn_quotas *quotas = &core->quotas;
+    struct cn_quotas *quotas = CN_QUOTAS(core);
     if (reply->err != ERR_OK || reply->quotas_term == 0) /* below level 4 there are none */
         return;
     /* An answer has only what changed since its own heartbeat. One that was overtaken would take

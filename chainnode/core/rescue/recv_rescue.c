@@ -14,6 +14,7 @@
 #include "chainnode/core/replica/orders.h"
 #include "chainnode/core/replica/refuse.h"
 #include "chainnode/core/replica/set_aside_table.h"
+#include "chainnode/core/replica/structs.h"
 #include "chainnode/core/rescue/rescue_steps.h"
 #include "chainnode/core/state/effects.h"
 #include "chainnode/core/state/keys.h"
@@ -52,13 +53,14 @@ static void count_objects(const struct cn_core *core, const struct cn_chain *cha
         if (rows.key.length != COUNT_KEY_BYTES || !cn_count_row_decode(rows.value, &count))
             continue;
         uint64_t bucket = bytes_get_u64(rows.key.data + COUNT_KEY_BYTES - 8);
-        if (count.counts != chain->counts.id || cn_space_of(bucket) != CN_SPACE_OBJECTS)
+        if (count.counts != CN_COUNTS(chain)->id || cn_space_of(bucket) != CN_SPACE_OBJECTS)
             continue;
         copy->objects += (bucket & CN_SHADOW_BIT) == 0 ? count.rows : 0;
         copy->bytes += count.bytes;
     }
     bool is_empty = !chain->content.is_relative && chain->content.sum.rows == 0;
-    if (kv_scan_end(&rows) != ERR_OK || chain->is_syncing || (chain->counts.id == 0 && !is_empty))
+    if (kv_scan_end(&rows) != ERR_OK || chain->is_syncing ||
+        (CN_COUNTS(chain)->id == 0 && !is_empty))
         copy->flags |= WIRE_COPY_UNCOUNTED;
 }
 
@@ -72,8 +74,8 @@ static void subtract_shares(const struct cn_core *core, const struct cn_chain *c
          splits < chain->row.splits && step != 0 && id < core->chain_count; id += step) {
         const struct cn_chain *other = cn_chain_get(core, (uint32_t)id);
         struct wire_copy share = {.flags = WIRE_COPY_UNCOUNTED};
-        if (other != NULL && other->lineage.is_known &&
-            other->lineage.splits == other->row.splits &&
+        if (other != NULL && CN_LINEAGE(other)->is_known &&
+            CN_LINEAGE(other)->splits == other->row.splits &&
             origin_compare(other->applied, chain->applied) == 0) {
             share.flags = 0;
             count_objects(core, other, &share);
@@ -95,7 +97,7 @@ static bool describe_stale(const struct cn_core *core, const struct cn_chain *ch
     if (chain == NULL || (cn_is_serving(chain) && !cn_lacks_records(chain)) || chain->is_half ||
         cn_set_aside_moving(core, chain->id) != NULL)
         return false;
-    const struct cn_rescue_job *job = &core->rescue.job;
+    const struct cn_rescue_job *job = &CN_RESCUE(core)->job;
     struct wire_copy copy = {.number = chain->id, .chain = chain->id, .position = chain->applied};
     if ((job->kind == CN_JOB_SPLIT && job->to == chain->id) || cn_split_source(core, chain) != NULL)
         copy.state = WIRE_COPY_SPLITTING;
@@ -127,11 +129,11 @@ static void list_copies(struct cn_core *core, const struct cn_event *event)
     size_t cursor = 0;
     uint64_t last = 0;
     const struct cn_set_aside *aside;
-    while ((aside = map_next(&core->rescue.set_aside, &cursor, NULL)) != NULL)
+    while ((aside = map_next(&CN_RESCUE(core)->set_aside, &cursor, NULL)) != NULL)
         last = aside->copy.number > last ? aside->copy.number : last;
     number = number < CN_SET_ASIDE_FIRST ? CN_SET_ASIDE_FIRST : number;
     for (; number <= last && count < BOUND_LIST_ITEMS; number++) {
-        if ((aside = map_get(&core->rescue.set_aside, number)) == NULL)
+        if ((aside = map_get(&CN_RESCUE(core)->set_aside, number)) == NULL)
             continue;
         copies[count] = aside->copy;
         if (core->is_full && aside->copy.state == WIRE_COPY_MOVING)
@@ -198,7 +200,7 @@ static void mark_unreadable(struct cn_core *core, struct cn_set_aside *aside)
 {
     aside->copy.flags |= WIRE_COPY_UNREADABLE | WIRE_COPY_INCOMPLETE;
     aside->is_dirty = true;
-    core->rescue.has_dirty = true;
+    CN_RESCUE(core)->has_dirty = true;
     core->is_beat_wanted = true;
 }
 
@@ -281,8 +283,8 @@ static void set_state(struct cn_core *core, uint64_t conn, uint64_t request,
 {
     aside->copy.state = (uint8_t)state;
     aside->is_dirty = true;
-    core->rescue.has_dirty = true;
-    core->rescue.is_look_due = true;
+    CN_RESCUE(core)->has_dirty = true;
+    CN_RESCUE(core)->is_look_due = true;
     core->is_beat_wanted = true;
     cn_reply(core, conn, WIRE_RESCUED)->u.rescued.request = request;
 }
@@ -312,7 +314,7 @@ static void await_order(struct cn_core *core, const struct cn_event *event,
 
 void cn_discards_report(struct cn_core *core, struct wire_heartbeat *beat)
 {
-    struct map *copies = &core->rescue.set_aside;
+    struct map *copies = &CN_RESCUE(core)->set_aside;
     if (copies->count == 0)
         return;
     struct wire_retired *names = cn_arena_alloc(core, copies->count * sizeof *names);
@@ -333,7 +335,7 @@ void cn_discards_ordered(struct cn_core *core)
 {
     size_t cursor = 0;
     struct cn_set_aside *aside;
-    while ((aside = map_next(&core->rescue.set_aside, &cursor, NULL)) != NULL) {
+    while ((aside = map_next(&CN_RESCUE(core)->set_aside, &cursor, NULL)) != NULL) {
         const struct wire_retired name = name_of(aside);
         if (aside->discard.until_us == 0 || !cn_is_ordered(core, &name))
             continue;
@@ -365,7 +367,7 @@ static void take_order(struct cn_core *core, const struct cn_event *event,
 void cn_recv_rescue(struct cn_core *core, const struct cn_event *event)
 {
     const struct wire_rescue *ask = &event->message->u.rescue;
-    struct cn_set_aside *aside = map_get(&core->rescue.set_aside, ask->number);
+    struct cn_set_aside *aside = map_get(&CN_RESCUE(core)->set_aside, ask->number);
     if (ask->step > WIRE_RESCUE_DISCARD)
         refuse(core, event, ERR_UNSUPPORTED, NULL);
     else if (core->map_version == 0)

@@ -24,7 +24,7 @@ static bool has_room(const struct kv_batch *batch, unsigned records)
 static void note_error(struct cn_core *core, enum err err)
 {
     if (err == ERR_CORRUPT)
-        core->rescue.job.is_incomplete = true;
+        CN_RESCUE(core)->job.is_incomplete = true;
     else if (err != ERR_OK)
         cn_disk_failed(core, err);
 }
@@ -68,7 +68,7 @@ void cn_job_mark_incomplete(struct cn_chain *chain, struct kv_batch *batch)
 
 bool cn_job_delete(struct cn_core *core, struct kv_batch *batch)
 {
-    struct cn_rescue_job *job = &core->rescue.job;
+    struct cn_rescue_job *job = &CN_RESCUE(core)->job;
     for (; CN_FAMILY_META + 1 + job->step < CN_FAMILY_COUNT; job->step++) {
         unsigned family = CN_FAMILY_META + 1 + job->step;
         bool has_more = false;
@@ -146,7 +146,7 @@ enum err cn_walk_readable(struct cn_core *core, uint32_t chain, struct cn_walk *
 static bool walk(struct cn_core *core, uint32_t chain, unsigned family, cn_walk_take take,
                  void *context)
 {
-    struct cn_rescue_job *job = &core->rescue.job;
+    struct cn_rescue_job *job = &CN_RESCUE(core)->job;
     struct cn_walk records = {
         .family = family, .cursor = &job->cursor, .take = take, .context = context};
     note_error(core, cn_walk_readable(core, chain, &records));
@@ -167,7 +167,7 @@ static bool take_record(struct cn_core *core, struct slice key, struct slice val
     if (!has_room(work->batch, work->records++))
         return false;
     if (!work->visit(core, work->family, key, value, work->batch))
-        core->rescue.job.is_incomplete = true;
+        CN_RESCUE(core)->job.is_incomplete = true;
     return true;
 }
 
@@ -175,7 +175,7 @@ bool cn_job_records(struct cn_core *core, unsigned family, cn_job_visit visit,
                     struct kv_batch *batch)
 {
     struct work work = {.family = family, .visit = visit, .batch = batch};
-    return walk(core, core->rescue.job.from, family, take_record, &work);
+    return walk(core, CN_RESCUE(core)->job.from, family, take_record, &work);
 }
 
 /* A set-aside job finds chunks missing that it moved before a crash. Recovery notices those that
@@ -184,7 +184,7 @@ bool cn_job_records(struct cn_core *core, unsigned family, cn_job_visit visit,
 static void take_chunk(struct cn_core *core, struct id128 upload, uint32_t index,
                        struct kv_batch *batch)
 {
-    struct cn_rescue_job *job = &core->rescue.job;
+    struct cn_rescue_job *job = &CN_RESCUE(core)->job;
     struct cn_key from = cn_key_chunk(job->from, upload, index);
     struct cn_key to = cn_key_chunk(job->to, upload, index);
     struct buf *chunk;
@@ -205,7 +205,7 @@ static void take_chunk(struct cn_core *core, struct id128 upload, uint32_t index
 static bool take_chunks(struct cn_core *core, struct slice key, struct slice value, void *context)
 {
     struct work *work = context;
-    struct cn_rescue_job *job = &core->rescue.job;
+    struct cn_rescue_job *job = &CN_RESCUE(core)->job;
     struct cn_references references;
     struct cn_reference reference;
     if (!has_room(work->batch, work->records))
@@ -231,5 +231,5 @@ static bool take_chunks(struct cn_core *core, struct slice key, struct slice val
 bool cn_job_chunks(struct cn_core *core, unsigned family, struct kv_batch *batch)
 {
     struct work work = {.family = family, .batch = batch};
-    return walk(core, core->rescue.job.to, family, take_chunks, &work);
+    return walk(core, CN_RESCUE(core)->job.to, family, take_chunks, &work);
 }

@@ -3,7 +3,7 @@
 #ifndef CATENA_CHAINNODE_CORE_RESCUE_STEPS_H
 #define CATENA_CHAINNODE_CORE_RESCUE_STEPS_H
 
-#include "chainnode/core/types/cn_internal.h"
+#include "chainnode/core/replica/structs.h"
 
 /* False: the walk stops at this record. */
 typedef bool (*cn_walk_take)(struct cn_core *core, struct slice key, struct slice value,

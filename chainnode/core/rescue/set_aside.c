@@ -7,6 +7,7 @@
 #include "chainnode/core/format/rows_version.h"
 #include "chainnode/core/replica/group_map.h"
 #include "chainnode/core/replica/lineage.h"
+#include "chainnode/core/replica/structs.h"
 #include "chainnode/core/rescue/rescue_steps.h"
 #include "chainnode/core/rescue/set_aside_intents.h"
 #include "chainnode/core/state/effects.h"
@@ -49,7 +50,7 @@ static bool may_be_lost(const struct cn_core *core, const struct wire_copy *copy
 static bool move_record(struct cn_core *core, unsigned family, struct slice key, struct slice value,
                         struct kv_batch *batch)
 {
-    struct cn_set_aside *aside = map_get(&core->rescue.set_aside, core->rescue.job.to);
+    struct cn_set_aside *aside = map_get(&CN_RESCUE(core)->set_aside, CN_RESCUE(core)->job.to);
     struct wire_copy *copy = &aside->copy;
     struct cn_object_key name;
     struct cn_object_row row;
@@ -58,7 +59,7 @@ static bool move_record(struct cn_core *core, unsigned family, struct slice key,
     bool is_of = false;
     if (!cn_row_sum(core->content_seed, family, key, value, &facts, &sum))
         return false;
-    content_sum_add(&core->rescue.job.seen, &sum);
+    content_sum_add(&CN_RESCUE(core)->job.seen, &sum);
     if (family != CN_FAMILY_OBJECTS)
         return true;
     if (!cn_object_key_decode(key, &name) || !cn_object_row_decode(value, &row) ||
@@ -89,7 +90,7 @@ static bool move_record(struct cn_core *core, unsigned family, struct slice key,
 static void move_records(struct cn_core *core, const struct cn_chain *chain,
                          struct cn_set_aside *aside, struct kv_batch *batch)
 {
-    struct cn_rescue_job *job = &core->rescue.job;
+    struct cn_rescue_job *job = &CN_RESCUE(core)->job;
     if (!cn_job_records(core, job->step == 0 ? CN_FAMILY_OBJECTS : CN_FAMILY_MULTI, move_record,
                         batch))
         return;
@@ -108,7 +109,7 @@ static void move_records(struct cn_core *core, const struct cn_chain *chain,
 static void end(struct cn_core *core, struct cn_chain *chain, struct cn_set_aside *aside,
                 struct kv_batch *batch)
 {
-    if (core->rescue.job.is_incomplete) {
+    if (CN_RESCUE(core)->job.is_incomplete) {
         aside->copy.flags |= WIRE_COPY_UNREADABLE;
         cn_alarm(core, chain, "DAMAGED",
                  "some records of the copy that is being set aside cannot be read: see catena "
@@ -129,9 +130,9 @@ static void end(struct cn_core *core, struct cn_chain *chain, struct cn_set_asid
 
 void cn_set_aside_write(struct cn_core *core, struct kv_batch *batch)
 {
-    struct cn_rescue_job *job = &core->rescue.job;
+    struct cn_rescue_job *job = &CN_RESCUE(core)->job;
     struct cn_chain *chain = cn_chain_get(core, job->from);
-    struct cn_set_aside *aside = map_get(&core->rescue.set_aside, job->to);
+    struct cn_set_aside *aside = map_get(&CN_RESCUE(core)->set_aside, job->to);
     switch (job->phase) {
     case CN_JOB_BEGIN:
         cn_job_mark_incomplete(chain, batch);
@@ -159,14 +160,15 @@ void cn_set_aside_write(struct cn_core *core, struct kv_batch *batch)
 
 void cn_discard_write(struct cn_core *core, struct kv_batch *batch)
 {
-    struct cn_rescue_job *job = &core->rescue.job;
-    struct cn_set_aside *aside = map_get(&core->rescue.set_aside, job->to);
+    struct cn_rescue_job *job = &CN_RESCUE(core)->job;
+    struct cn_set_aside *aside = map_get(&CN_RESCUE(core)->set_aside, job->to);
     if (job->phase == CN_JOB_BEGIN) {
         /* A copy that stopped at unreadable records gives those up too. */
         struct cn_chain *chain = cn_chain_get(core, aside->copy.chain);
         if (chain != NULL && chain->role == CN_ROLE_NONE && chain->is_on_disk &&
             (aside->copy.flags & WIRE_COPY_UNREADABLE) != 0 &&
-            (!chain->lineage.is_known || chain->lineage.restart_epoch < aside->copy.restart.epoch))
+            (!CN_LINEAGE(chain)->is_known ||
+             CN_LINEAGE(chain)->restart_epoch < aside->copy.restart.epoch))
             cn_lineage_put(chain, aside->copy.restart.epoch, aside->splits, batch);
         job->phase = CN_JOB_DELETE;
         cn_job_rewind(job, job->to);
@@ -194,7 +196,7 @@ struct buf *cn_set_aside_chunk(const struct cn_core *core, struct cn_chunk_name 
     size_t cursor = 0;
     const struct cn_set_aside *aside;
     while (founded != 0 && record == NULL &&
-           (aside = map_next(&core->rescue.set_aside, &cursor, NULL)) != NULL) {
+           (aside = map_next(&CN_RESCUE(core)->set_aside, &cursor, NULL)) != NULL) {
         if (pl_split_ancestor(founded, chain, aside->splits) != aside->copy.chain)
             continue;
         *has_chain = true;

@@ -4,6 +4,7 @@
 #include "chainnode/core/format/rows_multi.h"
 #include "chainnode/core/format/txn_record.h"
 #include "chainnode/core/objects/multipart.h"
+#include "chainnode/core/replica/structs.h"
 #include "chainnode/core/state/keys.h"
 #include "chainnode/core/state/state.h"
 #include "placement/placement.h"
@@ -16,7 +17,7 @@ static struct buf *manifest_of(struct cn_core *core, uint32_t chain, const struc
     const struct cn_multi_name name = {part->bucket, part->key, part->value.multi};
     struct cn_parts *parts;
     if (cn_parts_collect(core, cn_chain_get(core, chain), &name, 0, &parts) != ERR_OK) {
-        core->rescue.job.is_incomplete = true;
+        CN_RESCUE(core)->job.is_incomplete = true;
         return NULL;
     }
     return cn_manifest_of_parts(parts, part->payload, row->part_count, &row->size);

@@ -7,6 +7,7 @@
 #include "chainnode/core/integrity/content.h"
 #include "chainnode/core/integrity/counts.h"
 #include "chainnode/core/replica/lineage.h"
+#include "chainnode/core/replica/structs.h"
 #include "chainnode/core/rescue/rescue_steps.h"
 #include "chainnode/core/state/entry.h"
 #include "chainnode/core/state/record_facts.h"
@@ -17,7 +18,7 @@
  * crash. */
 static void begin(struct cn_core *core, struct cn_chain *chain, struct kv_batch *batch)
 {
-    struct cn_rescue_job *job = &core->rescue.job;
+    struct cn_rescue_job *job = &CN_RESCUE(core)->job;
     cn_entries_reset(core, chain, (struct origin){0}, 0);
     cn_content_begin(core, chain);
     cn_counts_delete(chain->id, batch);
@@ -32,7 +33,7 @@ static void begin(struct cn_core *core, struct cn_chain *chain, struct kv_batch 
 static bool copy_record(struct cn_core *core, unsigned family, struct slice key, struct slice value,
                         struct kv_batch *batch)
 {
-    struct cn_rescue_job *job = &core->rescue.job;
+    struct cn_rescue_job *job = &CN_RESCUE(core)->job;
     struct cn_chain *chain = cn_chain_get(core, job->to);
     struct cn_key copy = job->cursor;
     struct content_sum sum;
@@ -63,7 +64,7 @@ static bool copy_record(struct cn_core *core, unsigned family, struct slice key,
  * another history. A store may also end a walk early without an error (R38). */
 static bool is_exact(const struct cn_rescue_job *job, const struct cn_chain *source)
 {
-    return source->lineage.is_known && source->is_complete && !source->is_syncing &&
+    return CN_LINEAGE(source)->is_known && source->is_complete && !source->is_syncing &&
            !source->is_log_broken && !job->is_incomplete &&
            (source->content.is_relative || content_sum_equal(&job->seen, &source->content.sum));
 }
@@ -71,7 +72,7 @@ static bool is_exact(const struct cn_rescue_job *job, const struct cn_chain *sou
 static void end(struct cn_core *core, struct cn_chain *chain, const struct cn_chain *source,
                 struct kv_batch *batch)
 {
-    const struct cn_rescue_job *job = &core->rescue.job;
+    const struct cn_rescue_job *job = &CN_RESCUE(core)->job;
     /* A member has its own copy of the chain unless its disk went back in time. It must not offer
      * this one as what it served (R34). */
     bool is_complete = is_exact(job, source) && !cn_row_counts_on_me(core, &chain->row);
@@ -89,8 +90,8 @@ static void end(struct cn_core *core, struct cn_chain *chain, const struct cn_ch
     chain->content.written_ms = source->content.written_ms;
     cn_state_row_put(batch, chain->id, &state);
     cn_content_write(core, chain, &state, batch);
-    if (source->lineage.is_known)
-        cn_lineage_put(chain, source->lineage.restart_epoch, job->splits, batch);
+    if (CN_LINEAGE(source)->is_known)
+        cn_lineage_put(chain, CN_LINEAGE(source)->restart_epoch, job->splits, batch);
 }
 
 static void next_family(struct cn_rescue_job *job)
@@ -106,7 +107,7 @@ static void next_family(struct cn_rescue_job *job)
 
 void cn_stale_split_write(struct cn_core *core, struct kv_batch *batch)
 {
-    struct cn_rescue_job *job = &core->rescue.job;
+    struct cn_rescue_job *job = &CN_RESCUE(core)->job;
     struct cn_chain *chain = cn_chain_get(core, job->to);
     switch (job->phase) {
     case CN_JOB_BEGIN:

@@ -30,7 +30,7 @@ enum wire_resync_reason cn_catch_up_choose(const struct cn_core *core, const str
         return WIRE_RESYNC_SOURCE;
     if (replica->position > chain->settled.lsn)
         return WIRE_RESYNC_DIVERGED;
-    uint64_t first = chain->key_log.bytes > 0 ? chain->key_log.first : chain->apply_emitted;
+    uint64_t first = CN_KEY_LOG(chain)->bytes > 0 ? CN_KEY_LOG(chain)->first : chain->apply_emitted;
     if (first > replica->pending || first > chain->settled.lsn)
         return WIRE_RESYNC_TOO_OLD;
     uint64_t lsn = first > replica->position ? first : replica->position;

@@ -10,6 +10,7 @@
 #define CATENA_CHAINNODE_CORE_RESYNC_CATCH_UP_SOURCE_H
 
 #include "chainnode/core/replica/key_log.h"
+#include "chainnode/core/resync/structs.h"
 
 /* Returns WIRE_RESYNC_RETURNED and the position to start from, or why the replica cannot catch up.
  * The start may lie among the replica's pending entries. All inherited entries must be settled. */

@@ -6,6 +6,7 @@
 #include "chainnode/core/format/rows_sum.h"
 #include "chainnode/core/integrity/bad_chunks.h"
 #include "chainnode/core/integrity/content.h"
+#include "chainnode/core/integrity/structs.h"
 #include "chainnode/core/integrity/sync_rows.h"
 #include "chainnode/core/integrity/verify.h"
 #include "chainnode/core/objects/load.h"
@@ -21,8 +22,8 @@
 static bool is_damaged(const struct cn_core *core, const struct cn_chain *chain)
 {
     bool is_store_suspect = core->options.has_lost_values || core->options.has_met_corruption;
-    return chain->trust.is_damaged || chain->proof.is_rotten || chain->bad.is_overflowed ||
-           (is_store_suspect && !chain->has_served);
+    return chain->trust.is_damaged || chain->proof.is_rotten ||
+           CN_BAD_CHUNKS(chain)->is_overflowed || (is_store_suspect && !chain->has_served);
 }
 
 enum wire_resync_reason cn_catch_up_judge(const struct cn_core *core, const struct cn_chain *chain)

@@ -7,6 +7,7 @@
 #include "chainnode/core/integrity/sync_rows.h"
 #include "chainnode/core/replica/lineage.h"
 #include "chainnode/core/replica/orders.h"
+#include "chainnode/core/resync/structs.h"
 #include "chainnode/core/state/effects.h"
 #include "chainnode/core/state/state.h"
 
@@ -35,16 +36,16 @@ void cn_old_copies_tell(struct cn_core *core, struct wire_heartbeat *beat)
         beat->old_copies++;
         if (first == NULL || chain->id < first->id)
             first = chain;
-        if (chain->id > core->old_copy.asked && (next == NULL || chain->id < next->id))
+        if (chain->id > CN_OLD_COPY(core)->asked && (next == NULL || chain->id < next->id))
             next = chain;
     }
     /* A new leader is told that the copy is complete, so only that leader may give it up. */
-    if (beat->full_report && !core->old_copy.is_marked)
-        core->old_copy.is_given_up = false;
-    if (first == NULL || core->old_copy.is_given_up)
+    if (beat->full_report && !CN_OLD_COPY(core)->is_marked)
+        CN_OLD_COPY(core)->is_given_up = false;
+    if (first == NULL || CN_OLD_COPY(core)->is_given_up)
         return;
     chain = next != NULL ? next : first;
-    core->old_copy.asked = chain->id;
+    CN_OLD_COPY(core)->asked = chain->id;
     beat->old_chain = chain->id;
     beat->old_epoch = chain->epoch;
 }
@@ -55,40 +56,40 @@ void cn_old_copy_ordered(struct cn_core *core, const struct wire_beat_reply *rep
 {
     const struct cn_chain *chain =
         reply->old_epoch == 0 ? NULL : cn_chain_get(core, reply->old_chain);
-    if (chain == NULL || core->old_copy.is_given_up || !is_old(core, chain) ||
+    if (chain == NULL || CN_OLD_COPY(core)->is_given_up || !is_old(core, chain) ||
         !cn_is_ordered(core,
                        &(struct wire_retired){WIRE_RETIRED_REPLICA, chain->id, 0, chain->epoch}) ||
         reply->beat < chain->report_sent_beat)
         return;
-    core->old_copy.chain = chain->id;
-    core->old_copy.is_given_up = true;
-    core->old_copy.is_marked = false;
-    core->old_copy.step = 0;
-    core->old_copy.cursor = cn_key_chain(chain->id);
-    core->old_copy.due_us = core->now_us;
+    CN_OLD_COPY(core)->chain = chain->id;
+    CN_OLD_COPY(core)->is_given_up = true;
+    CN_OLD_COPY(core)->is_marked = false;
+    CN_OLD_COPY(core)->step = 0;
+    CN_OLD_COPY(core)->cursor = cn_key_chain(chain->id);
+    CN_OLD_COPY(core)->due_us = core->now_us;
     TRACE(&core->options.trace, "chain %u epoch %llu: others have it, the copy here is deleted",
           chain->id, (unsigned long long)chain->epoch);
 }
 
 void cn_old_copy_joins(struct cn_core *core, const struct cn_chain *chain)
 {
-    if (core->old_copy.chain == chain->id)
-        core->old_copy.is_given_up = false;
+    if (CN_OLD_COPY(core)->chain == chain->id)
+        CN_OLD_COPY(core)->is_given_up = false;
 }
 
 uint64_t cn_old_copy_due_us(const struct cn_core *core)
 {
-    if (!core->old_copy.is_given_up ||
-        cn_chain_get(core, core->old_copy.chain)->stores_in_flight > 0)
+    if (!CN_OLD_COPY(core)->is_given_up ||
+        cn_chain_get(core, CN_OLD_COPY(core)->chain)->stores_in_flight > 0)
         return UINT64_MAX;
-    return core->old_copy.due_us;
+    return CN_OLD_COPY(core)->due_us;
 }
 
 /* From here on this disk has half a copy, which never counts (case 21), whatever is deleted before
  * a crash. Its pending rows go at once. */
 static void mark(struct cn_core *core, struct cn_chain *chain)
 {
-    core->old_copy.is_marked = true;
+    CN_OLD_COPY(core)->is_marked = true;
     if (PLANTED(R44_NOT_FLAGGED))
         return;
     chain->is_complete = false;
@@ -135,7 +136,7 @@ enum err cn_rows_delete_some(struct cn_core *core, uint32_t chain, unsigned fami
 /* False: there are no more. */
 static bool delete_rows(struct cn_core *core, struct cn_chain *chain, struct kv_batch *batch)
 {
-    struct cn_old_copy *copy = &core->old_copy;
+    struct cn_old_copy *copy = CN_OLD_COPY(core);
     bool has_more;
     enum err err = cn_rows_delete_some(core, chain->id, cn_sync_family(copy->step), &copy->cursor,
                                        batch, &has_more);
@@ -158,13 +159,13 @@ static void finish(struct cn_core *core, struct cn_chain *chain, struct kv_batch
     kv_batch_delete(batch, CN_FAMILY_META, cn_key_slice(&sum));
     kv_batch_delete(batch, CN_FAMILY_META, cn_key_slice(&state));
     cn_purges_forget(core, chain->id);
-    core->old_copy.is_given_up = false;
+    CN_OLD_COPY(core)->is_given_up = false;
     TRACE(&core->options.trace, "chain %u: the copy here is gone", chain->id);
 }
 
 void cn_old_copy_write(struct cn_core *core, struct cn_job_batch *out)
 {
-    struct cn_old_copy *copy = &core->old_copy;
+    struct cn_old_copy *copy = CN_OLD_COPY(core);
     if (cn_old_copy_due_us(core) > core->now_us)
         return;
     struct cn_chain *chain = cn_chain_get(core, copy->chain);
@@ -188,7 +189,7 @@ void cn_old_copy_write(struct cn_core *core, struct cn_job_batch *out)
 /* Each batch sets the time of the next one, so that time is a position. */
 bool cn_old_copy_progress(const struct cn_core *core, struct wire_job *ret_job)
 {
-    const struct cn_old_copy *copy = &core->old_copy;
+    const struct cn_old_copy *copy = CN_OLD_COPY(core);
     *ret_job =
         (struct wire_job){.kind = WIRE_JOB_CLEANUP, .chain = copy->chain, .position = copy->due_us};
     return copy->is_given_up;

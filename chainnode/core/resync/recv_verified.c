@@ -4,6 +4,7 @@
 #include "chainnode/core/integrity/bad_chunks.h"
 #include "chainnode/core/integrity/lost_records.h"
 #include "chainnode/core/integrity/proof.h"
+#include "chainnode/core/integrity/structs.h"
 #include "chainnode/core/integrity/verify.h"
 #include "chainnode/core/replica/key_log.h"
 #include "chainnode/core/replica/rotten.h"
@@ -67,7 +68,8 @@ static bool has_too_many_bad(const struct cn_core *core, const struct cn_chain *
 {
     if (!cn_repair_is_on(core))
         return verified->damaged_chunks > 0;
-    return chain->bad.is_overflowed && chain->bad.lost == 0 && chain->row.members_count > 1;
+    return CN_BAD_CHUNKS(chain)->is_overflowed && CN_BAD_CHUNKS(chain)->lost == 0 &&
+           chain->row.members_count > 1;
 }
 
 /* R145: a resync would not bring back these values, so they are no reason for one. */

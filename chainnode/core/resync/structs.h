@@ -1,27 +1,8 @@
-/* The state of resync/: both ends of a resync, and the deletion of stale replicas. */
+/* The state of resync/: what a joiner has announced, the pace of resyncs, and stale replicas. */
 #ifndef CATENA_CHAINNODE_CORE_RESYNC_STRUCTS_H
 #define CATENA_CHAINNODE_CORE_RESYNC_STRUCTS_H
 
-#include "chainnode/core/types/cn_rows.h"
-
-enum {
-    CN_SYNC_WINDOW = 4,            /* ranges under way to a joiner */
-    CN_SYNC_RANGE_BYTES = 524288,  /* rows of one range; one larger row travels alone */
-    CN_SYNC_HANDOVER_ENTRIES = 64, /* lag of the joiner at which phase 2 begins */
-    CN_SYNC_RETAIN_ENTRIES = 8192, /* a joiner that lags more starts its copy again */
-    CN_SYNC_RETAIN_BYTES = 33554432,
-    CN_SYNC_FULL_PAUSE_US = 2000000, /* before each resync that only deletes, at least */
-    CN_SYNC_FULL_PAUSE_TIMES = 10,   /* ... plus this many times the duration of the last one */
-};
-
-struct cn_sync_message {
-    struct wire_sync_items items; /* from, to point into `bounds` */
-    struct buf *payload;          /* the rows */
-    uint8_t *bounds;
-    uint64_t sent_as; /* at the source: `items_sent` when something of it left last */
-    bool is_asked;    /* at the joiner: these are its own, and the source is to tell what differs */
-    bool is_own;      /* at the joiner: chunks that it has just read from its own disk */
-};
+#include "chainnode/core/read/structs.h"
 
 /* What a joining replica has announced (R66). */
 struct cn_return {
@@ -32,100 +13,11 @@ struct cn_return {
     bool is_waiting;   /* the answer waits until the inherited entries are applied */
 };
 
-/* At the tail: the copy to the joiner. */
-struct cn_source {
-    struct cn_catch_up *catch_up;   /* owned; not NULL once a catch-up is accepted */
-    struct cn_inventory *inventory; /* owned; not NULL if the joiner has inventories (R45) */
-    bool is_catch_up;               /* the resync follows the key log (R66) */
-    bool is_begun;
-    bool is_accepted; /* the joiner has answered the BEGIN */
-    uint64_t sync;
-    struct origin base;
-    uint64_t base_digest;
-    uint64_t session_floor;
-    struct cn_sync_message window[CN_SYNC_WINDOW]; /* by number % CN_SYNC_WINDOW */
-    uint64_t next_number;
-    uint64_t acked_number;
-    uint64_t items_sent; /* messages, in whatever form and however often */
-    unsigned step;       /* index in the order of families */
-    uint8_t cursor[CN_KEY_BYTES_MAX];
-    size_t cursor_length;
-    bool is_all_sent;
-    bool is_bulk_durable;
-    bool is_handover;      /* phase 2: nothing commits that the joiner does not hold (R21) */
-    bool is_synced;        /* cannot be taken back (R23) */
-    bool is_full;          /* the joiner reached its reserve: it gets no new data before handover */
-    bool only_deletes;     /* this resync frees space at a full joiner, and never completes (D21) */
-    bool is_damaged;       /* the copy ended at a row that cannot be read here: `step`, `cursor` */
-    bool is_proving;       /* no copy before this member has shown its sum (R40) */
-    bool has_sums;         /* the copy brings sums: proof.ranges are current */
-    bool is_comparing;     /* ranges are offered to the joiner (R45) */
-    bool is_echoed;        /* the joiner tells what was lost: nothing is repeated by the clock */
-    bool is_joiner_proven; /* it has come to the sum of this member */
-    uint32_t range;        /* of proof.ranges: the next to be sent */
-    uint32_t probe;        /* the one that is being read; beyond `range` while a large one is cut */
-    uint64_t sent;         /* lsn forwarded live */
-    struct origin acked;
-    uint64_t durable;
-    uint64_t progress_us; /* its position advanced, or nothing was owed */
-    uint64_t range_us;    /* a range was acknowledged, or was sent again */
-    uint64_t begun_us;
-    uint64_t resume_us;       /* no range is read before this time (sync_pace.h); 0: none waits */
-    uint64_t yields_since_us; /* it waits for its turn on a full link since then; 0: it does not */
-    uint64_t yielded_us;      /* when it last asked for that turn */
-    uint64_t again_us; /* if the joiner is still full then, a resync that only deletes begins */
-    uint64_t marked_committed;
-};
-
 /* What the resyncs that a node is the source of have in common (sync_pace.h). */
 struct cn_pace {
     uint64_t rate;        /* bytes per second; 0: no limit */
     uint64_t reserved_us; /* the ranges read so far use up the rate until this time */
     uint64_t due_us;      /* the earliest `resume_us` of a chain; 0: none waits */
-    uint64_t client_us;   /* when a client's request or update last arrived */
-};
-
-enum cn_target_state {
-    CN_TARGET_NONE,
-    CN_TARGET_SETTLING, /* own earlier batches are still under way */
-    CN_TARGET_READY,    /* announced, no copy begun */
-    CN_TARGET_COPYING,
-    CN_TARGET_DONE, /* every row is durable here */
-};
-
-/* At the joiner. */
-struct cn_target {
-    enum cn_target_state state;
-    enum wire_resync_reason reason; /* RETURNED: the replica on this disk is kept and trusted */
-    uint64_t pending;               /* if so, the LSN of the last entry on this disk */
-    bool is_loading;     /* positions are unknown until earlier batches are stored: write nothing */
-    bool is_catching_up; /* the running resync is a catch-up (R66) */
-    struct buf *doubts;  /* owned or NULL (catch_up_target.h) */
-    size_t unstored_doubts; /* the next batch stores this many leading bytes of them */
-    uint64_t sync;
-    uint64_t given_up; /* the last copy that was dropped in this epoch, or 0 */
-    uint64_t received; /* number handed to the store */
-    uint64_t durable;  /* number durable */
-    uint64_t as_of;    /* live entries above are not applied yet */
-    struct cn_sync_message queue[CN_SYNC_WINDOW];
-    bool is_queued[CN_SYNC_WINDOW];
-    bool is_range_in_flight;
-    bool is_last_received;
-    bool is_unreadable; /* the rows here: no range is taken any more (D26) */
-    unsigned step;      /* what is copied: the families before this one, and of it the keys below */
-    struct cn_key cursor;
-    bool has_sums;     /* the copy brings sums (R40) */
-    bool only_deletes; /* as in struct cn_source */
-    bool is_comparing; /* there are rows here: ranges may be offered (R45) */
-    bool is_same;      /* the sum here, counted row by row, has been the tail's */
-    bool is_proven;    /* ... and these rows are there, with their chunks, and no others */
-    bool is_different; /* they had another one: the copy begins again */
-    uint64_t sum_next; /* 0, or the tail's rows had `sum` before this entry */
-    struct content_sum sum;
-    uint64_t told_committed;
-    uint64_t told_items; /* `items_sent` of the last mark */
-    uint64_t again_us;   /* it asks for no copy before */
-    bool ack_due;
 };
 
 /* The copy of a chain that was left and that is being deleted (R44). */
@@ -138,5 +30,28 @@ struct cn_old_copy {
     struct cn_key cursor;
     uint64_t due_us;
 };
+
+/* A stale replica, as a donor for the chain's head. */
+struct cn_stale_donor {
+    struct origin replay_to; /* the head has asked for the records as of this entry */
+    bool wants_replay;       /* the pending entries up to it have yet to be applied */
+    uint64_t spare_epoch;    /* the head of this epoch has found nothing here that it may need */
+};
+
+struct cn_core_resync {
+    struct cn_core_read below;
+    struct cn_pace pace;
+    struct cn_old_copy old_copy;
+};
+#define CN_PACE(core) (&CN_CORE_FLOOR(resync, core)->pace)
+#define CN_OLD_COPY(core) (&CN_CORE_FLOOR(resync, core)->old_copy)
+
+struct cn_chain_resync {
+    struct cn_chain_objects below;
+    struct cn_return joiner; /* at the tail, in this epoch */
+    struct cn_stale_donor donor;
+};
+#define CN_RETURN(chain) (&CN_CHAIN_FLOOR(resync, chain)->joiner)
+#define CN_STALE_DONOR(chain) (&CN_CHAIN_FLOOR(resync, chain)->donor)
 
 #endif

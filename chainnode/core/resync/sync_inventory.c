@@ -5,6 +5,7 @@
 #include "chainnode/core/format/rows_codec.h"
 #include "chainnode/core/format/rows_sum.h"
 #include "chainnode/core/integrity/bad_chunks.h"
+#include "chainnode/core/integrity/structs.h"
 #include "chainnode/core/integrity/sync_rows.h"
 #include "chainnode/core/integrity/sync_state.h"
 #include "chainnode/core/replica/key_log.h"
@@ -38,8 +39,9 @@ bool cn_inventory_covers(const struct cn_core *core, const struct cn_chain *chai
 {
     if (!has_values(family) || !cn_catch_up_is_on(core) || chain->target.again_us != 0)
         return false;
-    return !chain->trust.is_damaged || (family == CN_FAMILY_CHUNKS && !chain->bad.is_overflowed &&
-                                        !core->options.has_lost_values);
+    return !chain->trust.is_damaged ||
+           (family == CN_FAMILY_CHUNKS && !CN_BAD_CHUNKS(chain)->is_overflowed &&
+            !core->options.has_lost_values);
 }
 
 static bool is_bad_chunk(const struct cn_chain *chain, unsigned family, struct slice key)

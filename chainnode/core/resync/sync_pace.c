@@ -18,15 +18,15 @@ enum {
 static void wake_at(struct cn_core *core, uint64_t due_us)
 {
     if (due_us < cn_pace_due_us(core))
-        core->pace.due_us = due_us;
+        CN_PACE(core)->due_us = due_us;
 }
 
 void cn_pace_set_rate(struct cn_core *core, uint64_t rate)
 {
-    if (rate == core->pace.rate)
+    if (rate == CN_PACE(core)->rate)
         return;
-    core->pace.rate = rate;
-    core->pace.reserved_us = 0;
+    CN_PACE(core)->rate = rate;
+    CN_PACE(core)->reserved_us = 0;
     LIST_FOREACH (node, &core->active) {
         struct cn_source *source = &CONTAINER_OF(node, struct cn_chain, active)->source;
         if (source->resume_us != 0)
@@ -38,7 +38,7 @@ void cn_pace_set_rate(struct cn_core *core, uint64_t rate)
 bool cn_pace_holds(const struct cn_core *core, const struct cn_chain *chain)
 {
     const struct cn_source *source = &chain->source;
-    bool has_clients = core->now_us < core->pace.client_us + CLIENTS_ACTIVE_US;
+    bool has_clients = core->now_us < core->client_us + CLIENTS_ACTIVE_US;
     return core->now_us < source->resume_us ||
            (has_clients && source->next_number > source->acked_number + 1);
 }
@@ -114,7 +114,7 @@ bool cn_pace_allows(struct cn_core *core, struct cn_chain *chain, unsigned famil
 
 void cn_pace_sent(struct cn_core *core, struct cn_chain *chain, uint64_t bytes)
 {
-    struct cn_pace *pace = &core->pace;
+    struct cn_pace *pace = CN_PACE(core);
     if (pace->rate == 0 || bytes == 0)
         return;
     if (pace->reserved_us + BURST_US < core->now_us)
@@ -130,7 +130,7 @@ void cn_pace_tick(struct cn_core *core)
 {
     if (core->now_us < cn_pace_due_us(core))
         return;
-    core->pace.due_us = 0;
+    CN_PACE(core)->due_us = 0;
     LIST_FOREACH (node, &core->active) {
         struct cn_chain *chain = CONTAINER_OF(node, struct cn_chain, active);
         if (chain->source.resume_us > core->now_us) {

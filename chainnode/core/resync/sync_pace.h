@@ -11,7 +11,7 @@
 #ifndef CATENA_CHAINNODE_CORE_SYNC_PACE_H
 #define CATENA_CHAINNODE_CORE_SYNC_PACE_H
 
-#include "chainnode/core/types/cn_internal.h"
+#include "chainnode/core/resync/structs.h"
 
 /* Bytes per second; 0: no limit. A new rate cancels the reservations made at the old one. */
 void cn_pace_set_rate(struct cn_core *core, uint64_t rate);
@@ -19,7 +19,7 @@ void cn_pace_set_rate(struct cn_core *core, uint64_t rate);
 /* A client's request or update has arrived. */
 static inline void cn_pace_note_client(struct cn_core *core)
 {
-    core->pace.client_us = core->now_us;
+    core->client_us = core->now_us;
 }
 
 /* The chain waits for its turn, or for the acknowledgement of a range. */
@@ -38,7 +38,7 @@ void cn_pace_sent(struct cn_core *core, struct cn_chain *chain, uint64_t bytes);
 /* For the table of jobs. */
 static inline uint64_t cn_pace_due_us(const struct cn_core *core)
 {
-    return core->pace.due_us == 0 ? UINT64_MAX : core->pace.due_us;
+    return CN_PACE(core)->due_us == 0 ? UINT64_MAX : CN_PACE(core)->due_us;
 }
 void cn_pace_tick(struct cn_core *core);
 

@@ -11,6 +11,7 @@
 #include "chainnode/core/replica/positions.h"
 #include "chainnode/core/replica/rotten.h"
 #include "chainnode/core/resync/catch_up_source.h"
+#include "chainnode/core/resync/structs.h"
 #include "chainnode/core/resync/sync_difference.h"
 #include "chainnode/core/resync/sync_inventory.h"
 #include "chainnode/core/resync/sync_pace.h"
@@ -42,7 +43,7 @@ static void send_begin(struct cn_core *core, struct cn_chain *chain)
     begin->session_floor = source->session_floor;
     begin->has_sums = source->has_sums;
     begin->only_deletes = source->only_deletes;
-    begin->reason = (uint8_t)chain->joiner.reason;
+    begin->reason = (uint8_t)CN_RETURN(chain)->reason;
 }
 
 static void set_cursor(struct cn_source *source, struct slice key)
@@ -54,7 +55,7 @@ static void set_cursor(struct cn_source *source, struct slice key)
 /* The base is what is surely in the rows (settled); all that follows is sent live. */
 static void begin_copy(struct cn_core *core, struct cn_chain *chain)
 {
-    PRE(chain->joiner.is_final);
+    PRE(CN_RETURN(chain)->is_final);
     struct cn_source *source = &chain->source;
     bool is_full = source->is_full;
     if (source->is_damaged)
@@ -106,7 +107,7 @@ static void want_copy(struct cn_core *core, struct cn_chain *chain)
 static void choose_copy(struct cn_core *core, struct cn_chain *chain,
                         enum wire_resync_reason reason)
 {
-    chain->joiner = (struct cn_return){.reason = reason, .is_final = true};
+    *CN_RETURN(chain) = (struct cn_return){.reason = reason, .is_final = true};
     want_copy(core, chain);
 }
 
@@ -114,11 +115,11 @@ static void choose_copy(struct cn_core *core, struct cn_chain *chain,
 static void answer_return(struct cn_core *core, struct cn_chain *chain)
 {
     struct cn_source *source = &chain->source;
-    chain->joiner.is_waiting = chain->settled.lsn < chain->inherited;
-    if (chain->joiner.is_waiting)
+    CN_RETURN(chain)->is_waiting = chain->settled.lsn < chain->inherited;
+    if (CN_RETURN(chain)->is_waiting)
         return;
     struct cn_logged start;
-    enum wire_resync_reason reason = cn_catch_up_choose(core, chain, &chain->joiner, &start);
+    enum wire_resync_reason reason = cn_catch_up_choose(core, chain, CN_RETURN(chain), &start);
     if (reason != WIRE_RESYNC_RETURNED) {
         choose_copy(core, chain, reason);
         return;
@@ -471,7 +472,7 @@ static bool is_lagging_too_far(const struct cn_chain *chain)
 void cn_source_progress(struct cn_core *core, struct cn_chain *chain)
 {
     struct cn_source *source = &chain->source;
-    if (chain->joiner.is_waiting)
+    if (CN_RETURN(chain)->is_waiting)
         answer_return(core, chain);
     if (!source->is_begun)
         return;
@@ -547,11 +548,11 @@ static void joiner_announced(struct cn_core *core, struct cn_chain *chain,
         return; /* cn_source_idle looks again */
     if (chain->settled.lsn < chain->hollow_lsn)
         return; /* the joiner announces itself again */
-    if (!chain->joiner.is_final && ack->reason == WIRE_RESYNC_RETURNED) {
-        chain->joiner = (struct cn_return){
+    if (!CN_RETURN(chain)->is_final && ack->reason == WIRE_RESYNC_RETURNED) {
+        *CN_RETURN(chain) = (struct cn_return){
             .reason = WIRE_RESYNC_RETURNED, .position = ack->position, .pending = ack->pending};
         answer_return(core, chain);
-    } else if (!chain->joiner.is_final) {
+    } else if (!CN_RETURN(chain)->is_final) {
         choose_copy(core, chain, (enum wire_resync_reason)ack->reason);
     } else if (source->is_begun && !source->is_accepted &&
                source->has_sums >= cn_sums_are_asked(core)) {

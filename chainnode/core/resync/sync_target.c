@@ -14,6 +14,7 @@
 #include "chainnode/core/replica/key_log.h"
 #include "chainnode/core/replica/positions.h"
 #include "chainnode/core/resync/catch_up_target.h"
+#include "chainnode/core/resync/structs.h"
 #include "chainnode/core/resync/sync_difference.h"
 #include "chainnode/core/resync/sync_inventory.h"
 #include "chainnode/core/resync/sync_write.h"
@@ -206,7 +207,7 @@ static void accept_begin(struct cn_core *core, struct cn_chain *chain,
     cn_bad_chunks_reset(core, chain);
     chain->is_state_dirty = true;
     chain->hollow_lsn = 0;
-    chain->donor = (struct cn_stale_donor){0};
+    *CN_STALE_DONOR(chain) = (struct cn_stale_donor){0};
     target->state = CN_TARGET_COPYING;
     target->sync = begin->sync;
     target->as_of = begin->base.lsn;

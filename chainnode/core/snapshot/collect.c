@@ -12,6 +12,7 @@
 #include "chainnode/core/replica/rotten.h"
 #include "chainnode/core/replica/snapshot_catalog.h"
 #include "chainnode/core/snapshot/cut.h"
+#include "chainnode/core/snapshot/structs.h"
 #include "chainnode/core/state/index.h"
 #include "chainnode/core/state/keys.h"
 #include "chainnode/core/state/losses.h"
@@ -226,12 +227,12 @@ static void take_step(struct round *round)
 /* A pass first waits for all earlier entries, so that no record is dropped twice. */
 static void take_turn(struct round *round, struct cn_chain *chain)
 {
-    if (chain->snapshots.collection == NULL)
-        chain->snapshots.collection = mem_calloc(1, sizeof *chain->snapshots.collection);
+    if (CN_CUTS(chain)->collection == NULL)
+        CN_CUTS(chain)->collection = mem_calloc(1, sizeof *CN_CUTS(chain)->collection);
     round->chain = chain;
-    round->pass = chain->snapshots.collection;
+    round->pass = CN_CUTS(chain)->collection;
     if (!round->pass->is_running)
-        *round->pass = (struct cn_collection){.deletions = round->core->snapshots.deletions,
+        *round->pass = (struct cn_collection){.deletions = CN_CATALOG(round->core)->deletions,
                                               .losses = cn_snapshot_losses_digest(chain),
                                               .is_running = true,
                                               .wait_lsn = chain->applied.lsn};
@@ -246,26 +247,26 @@ static void take_turn(struct round *round, struct cn_chain *chain)
 
 static bool has_work(const struct cn_core *core, const struct cn_chain *chain)
 {
-    const struct cn_collection *pass = chain->snapshots.collection;
+    const struct cn_collection *pass = CN_CUTS(chain)->collection;
     if (!cn_may_change_cuts(core, chain))
         return false;
     if (pass != NULL && pass->is_running)
         return chain->settled.lsn >= pass->wait_lsn;
-    return pass == NULL || pass->deletions != core->snapshots.deletions ||
+    return pass == NULL || pass->deletions != CN_CATALOG(core)->deletions ||
            pass->losses != cn_snapshot_losses_digest(chain);
 }
 
 bool cn_collection_is_done(const struct cn_core *core, const struct cn_chain *chain)
 {
-    const struct cn_collection *pass = chain->snapshots.collection;
-    return pass != NULL && !pass->is_running && pass->deletions == core->snapshots.deletions &&
+    const struct cn_collection *pass = CN_CUTS(chain)->collection;
+    return pass != NULL && !pass->is_running && pass->deletions == CN_CATALOG(core)->deletions &&
            !cn_losses_are_open(chain);
 }
 
 /* Chains take turns in the order of their numbers. */
 static struct cn_chain *next_chain(const struct cn_core *core)
 {
-    uint32_t first = core->snapshots.collect_chain + 1;
+    uint32_t first = CN_SNAPSHOTS(core)->collect_chain + 1;
     struct cn_chain *next = NULL;
     LIST_FOREACH (node, &core->active) {
         struct cn_chain *chain = CONTAINER_OF(node, struct cn_chain, active);
@@ -277,7 +278,7 @@ static struct cn_chain *next_chain(const struct cn_core *core)
 
 void cn_collect_tick(struct cn_core *core)
 {
-    struct cn_snapshots *snapshots = &core->snapshots;
+    struct cn_snapshots *snapshots = CN_SNAPSHOTS(core);
     if (core->now_us < snapshots->collect_us || core->features < FEATURES_SNAPSHOTS)
         return;
     struct round round = {.core = core};
@@ -295,5 +296,5 @@ void cn_collect_tick(struct cn_core *core)
 /* An idle collector wakes nobody: the ticks for heartbeats are frequent enough. */
 uint64_t cn_collect_due_us(const struct cn_core *core)
 {
-    return core->snapshots.is_collecting ? core->snapshots.collect_us : UINT64_MAX;
+    return CN_SNAPSHOTS(core)->is_collecting ? CN_SNAPSHOTS(core)->collect_us : UINT64_MAX;
 }

@@ -1,6 +1,8 @@
 #include "chainnode/core/snapshot/cut.h"
 
+#include "chainnode/core/format/cut_list.h"
 #include "chainnode/core/objects/cuts.h"
+#include "chainnode/core/snapshot/structs.h"
 #include "chainnode/core/state/effects.h"
 #include "chainnode/core/state/intents.h"
 #include "chainnode/core/state/membership.h"
@@ -71,8 +73,8 @@ static bool cut_chains(struct cn_core *core, const struct cn_hold *hold)
 
 void cn_cuts_step(struct cn_core *core)
 {
-    for (uint32_t i = 0; i < core->snapshots.holds_count; i++) {
-        struct cn_hold *hold = &core->snapshots.holds[i];
+    for (uint32_t i = 0; i < core->holds_count; i++) {
+        struct cn_hold *hold = &core->holds[i];
         if (!hold->is_cut && cut_chains(core, hold)) {
             hold->is_cut = true;
             core->is_beat_wanted = true;
@@ -82,14 +84,12 @@ void cn_cuts_step(struct cn_core *core)
 
 void cn_cuts_report(struct cn_core *core, struct wire_heartbeat *beat)
 {
-    const struct cn_snapshots *snapshots = &core->snapshots;
-    if (snapshots->holds_count == 0)
+    if (core->holds_count == 0)
         return;
-    struct wire_cut_report *reports =
-        cn_arena_alloc(core, snapshots->holds_count * sizeof *reports);
-    for (uint32_t i = 0; i < snapshots->holds_count; i++)
-        if (snapshots->holds[i].is_cut)
+    struct wire_cut_report *reports = cn_arena_alloc(core, core->holds_count * sizeof *reports);
+    for (uint32_t i = 0; i < core->holds_count; i++)
+        if (core->holds[i].is_cut)
             reports[beat->cuts_count++] = (struct wire_cut_report){
-                .snapshot = snapshots->holds[i].snapshot, .map_version = core->map_version};
+                .snapshot = core->holds[i].snapshot, .map_version = core->map_version};
     beat->cuts = reports;
 }

@@ -8,6 +8,7 @@
 #include "chainnode/core/repair/damage_list.h"
 #include "chainnode/core/repair/lost_stripes.h"
 #include "chainnode/core/replica/snapshot_catalog.h"
+#include "chainnode/core/snapshot/structs.h"
 #include "chainnode/core/state/effects.h"
 #include "chainnode/core/state/losses.h"
 #include "chainnode/core/state/state.h"
@@ -49,8 +50,8 @@ static uint64_t digest_of(const struct cn_chain *chain)
     for (struct cn_lost_range range; cn_losses_next(chain, &cursor, &range);)
         if (range.is_lost && range.is_key)
             digest = hash_bytes(range.from, digest);
-    for (uint32_t i = 0; chain->bad.lost > 0 && i < chain->bad.count; i++) {
-        const struct cn_bad_chunk *chunk = chain->bad.items[i];
+    for (uint32_t i = 0; CN_BAD_CHUNKS(chain)->lost > 0 && i < CN_BAD_CHUNKS(chain)->count; i++) {
+        const struct cn_bad_chunk *chunk = CN_BAD_CHUNKS(chain)->items[i];
         if (chunk->was_lost && chunk->owner != NULL)
             digest = mix(digest, chunk->upload.low + chunk->index);
     }
@@ -59,11 +60,12 @@ static uint64_t digest_of(const struct cn_chain *chain)
 
 static uint64_t current_digest(struct cn_core *core)
 {
-    if (core->snapshots.buckets.count == 0)
+    if (CN_CATALOG(core)->buckets.count == 0)
         return 0;
     bool is_incomplete = false;
-    uint64_t digest =
-        cn_lost_stripes_may_exist(core, &is_incomplete) ? 1 + core->coding.lost.count : 0;
+    uint64_t digest = cn_lost_stripes_may_exist(core, &is_incomplete)
+                          ? 1 + CN_REPAIR(core)->lost_stripes.count
+                          : 0;
     LIST_FOREACH (node, &core->active) {
         const struct cn_chain *chain = CONTAINER_OF(node, struct cn_chain, active);
         digest += cn_is_serving(chain) ? digest_of(chain) : 0;
@@ -85,7 +87,7 @@ static int compare_entries(const void *left, const void *right)
 static struct cn_survey_pass *pass_new(const struct cn_core *core)
 {
     struct cn_survey_pass *pass =
-        mem_calloc(1, sizeof *pass + (core->snapshots.by_id.count * sizeof *pass->entries));
+        mem_calloc(1, sizeof *pass + (CN_CATALOG(core)->by_id.count * sizeof *pass->entries));
     size_t cursor = 0;
     for (const struct wire_map_snapshot *info; (info = cn_snapshot_next(core, &cursor)) != NULL;)
         pass->entries[pass->count++] = (struct entry){.bucket = info->bucket, .id = info->id};
@@ -207,7 +209,7 @@ static void end_pass(struct cn_core *core, struct cn_survey *survey)
 
 void cn_survey_tick(struct cn_core *core)
 {
-    struct cn_survey *survey = &core->snapshots.survey;
+    struct cn_survey *survey = &CN_SNAPSHOTS(core)->survey;
     if (core->now_us < survey->due_us)
         return;
     if (survey->pass == NULL) {
@@ -228,12 +230,12 @@ void cn_survey_tick(struct cn_core *core)
 /* Between passes it wakes nobody: the ticks for heartbeats are frequent enough. */
 uint64_t cn_survey_due_us(const struct cn_core *core)
 {
-    return core->snapshots.survey.pass != NULL ? core->snapshots.survey.due_us : UINT64_MAX;
+    return CN_SNAPSHOTS(core)->survey.pass != NULL ? CN_SNAPSHOTS(core)->survey.due_us : UINT64_MAX;
 }
 
 void cn_survey_report(struct cn_core *core, struct wire_heartbeat *beat)
 {
-    const struct cn_survey *survey = &core->snapshots.survey;
+    const struct cn_survey *survey = &CN_SNAPSHOTS(core)->survey;
     size_t bytes = survey->losses_count * sizeof *survey->losses;
     if (bytes > 0)
         beat->snapshot_losses = memcpy(cn_arena_alloc(core, bytes), survey->losses, bytes);
@@ -242,6 +244,6 @@ void cn_survey_report(struct cn_core *core, struct wire_heartbeat *beat)
 
 void cn_survey_free(struct cn_core *core)
 {
-    mem_free(core->snapshots.survey.pass);
-    mem_free(core->snapshots.survey.losses);
+    mem_free(CN_SNAPSHOTS(core)->survey.pass);
+    mem_free(CN_SNAPSHOTS(core)->survey.losses);
 }

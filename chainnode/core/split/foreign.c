@@ -8,6 +8,7 @@
 #include "chainnode/core/objects/kept.h"
 #include "chainnode/core/replica/lineage.h"
 #include "chainnode/core/replica/rotten.h"
+#include "chainnode/core/split/structs.h"
 #include "chainnode/core/state/effects.h"
 #include "chainnode/core/state/entry.h"
 #include "chainnode/core/state/index.h"
@@ -83,7 +84,7 @@ static struct cn_chain *next_chain(const struct cn_core *core)
             continue;
         if (first == NULL || chain->id < first->id)
             first = chain;
-        if (chain->id > core->prune.chain && (next == NULL || chain->id < next->id))
+        if (chain->id > CN_PRUNE(core)->chain && (next == NULL || chain->id < next->id))
             next = chain;
     }
     return next != NULL ? next : first;
@@ -97,7 +98,7 @@ struct names {
 
 static void begin(struct cn_core *core, const struct cn_chain *chain)
 {
-    core->prune = (struct cn_prune){
+    *CN_PRUNE(core) = (struct cn_prune){
         .chain = chain->id,
         .epoch = chain->epoch,
         .cursor = cn_key_chain(chain->id),
@@ -183,7 +184,7 @@ static bool is_under_way(const struct cn_core *core, const struct cn_chain *chai
 /* False at the end of the family. */
 static bool look(struct cn_core *core, struct cn_chain *chain, enum err *err)
 {
-    struct cn_prune *prune = &core->prune;
+    struct cn_prune *prune = CN_PRUNE(core);
     unsigned family = families[prune->step];
     struct cn_key end = cn_key_chain(chain->id + 1);
     struct kv_scan rows =
@@ -231,7 +232,7 @@ static bool has_seen_all(const struct cn_prune *prune, struct cn_chain *chain)
 
 void cn_foreign_tick(struct cn_core *core)
 {
-    struct cn_prune *prune = &core->prune;
+    struct cn_prune *prune = CN_PRUNE(core);
     if (cn_foreign_due_us(core) > core->now_us)
         return;
     prune->due_us = core->now_us + PAUSE_US;
@@ -274,5 +275,5 @@ void cn_foreign_tick(struct cn_core *core)
 /* A cluster that was never split has none. */
 uint64_t cn_foreign_due_us(const struct cn_core *core)
 {
-    return core->chains_founded == 0 ? UINT64_MAX : core->prune.due_us;
+    return core->chains_founded == 0 ? UINT64_MAX : CN_PRUNE(core)->due_us;
 }

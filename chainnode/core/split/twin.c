@@ -6,6 +6,7 @@
 #include "chainnode/core/chunks/purge.h"
 #include "chainnode/core/chunks/references.h"
 #include "chainnode/core/chunks/release.h"
+#include "chainnode/core/chunks/structs.h"
 #include "chainnode/core/format/rows_codec.h"
 #include "chainnode/core/format/rows_sum.h"
 #include "chainnode/core/integrity/bad_chunks.h"

@@ -4,6 +4,7 @@
 #ifndef CATENA_CHAINNODE_CORE_TWIN_H
 #define CATENA_CHAINNODE_CORE_TWIN_H
 
+#include "chainnode/core/state/twin_state.h"
 #include "chainnode/core/types/cn_internal.h"
 
 /* Begins what the map asks for, ends what it does not ask for any more. */

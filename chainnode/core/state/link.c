@@ -45,7 +45,7 @@ bool cn_is_loaded(const struct cn_core *core)
 
 bool cn_has_had_clients(const struct cn_core *core)
 {
-    return ago(core, core->pace.client_us) < CLIENTS_US;
+    return ago(core, core->client_us) < CLIENTS_US;
 }
 
 bool cn_links_are_contended(const struct cn_core *core)

@@ -61,8 +61,8 @@ uint8_t cn_bucket_versioning(const struct cn_core *core, uint64_t bucket)
 
 bool cn_bucket_is_held(const struct cn_core *core, uint64_t bucket)
 {
-    for (uint32_t i = 0; i < core->snapshots.holds_count; i++)
-        if (core->snapshots.holds[i].bucket == bucket)
-            return !(PLANTED(R87_RELEASED_AT_OWN_CUT) && core->snapshots.holds[i].is_cut);
+    for (uint32_t i = 0; i < core->holds_count; i++)
+        if (core->holds[i].bucket == bucket)
+            return !(PLANTED(R87_RELEASED_AT_OWN_CUT) && core->holds[i].is_cut);
     return false;
 }

@@ -8,9 +8,9 @@
 /* Wraps the result of a read that applying an entry may need. */
 static inline enum err cn_skip_corrupt(struct cn_core *core, enum err err)
 {
-    if (err != ERR_CORRUPT || !core->repair.may_skip)
+    if (err != ERR_CORRUPT || !core->may_skip)
         return err;
-    core->repair.has_skipped = true;
+    core->has_skipped = true;
     return ERR_OK;
 }
 

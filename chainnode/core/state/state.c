@@ -10,7 +10,7 @@ struct cn_chain *cn_chain_make(struct cn_core *core, uint32_t id)
     struct cn_chain *chain = cn_chain_get(core, id);
     if (chain != NULL)
         return chain;
-    chain = mem_calloc(1, sizeof *chain);
+    chain = mem_calloc(1, core->chain_bytes);
     chain->id = id;
     map_init(&chain->sessions);
     list_init(&chain->parked);
@@ -137,22 +137,6 @@ bool cn_target_takes_entries(const struct cn_chain *chain)
     const struct cn_target *target = &chain->target;
     return target->state == CN_TARGET_DONE ||
            (target->state == CN_TARGET_COPYING && !target->is_catching_up);
-}
-
-void cn_store_add_chain(struct cn_store *store, struct cn_chain *chain, uint64_t sync_number)
-{
-    if (store->count == store->capacity) {
-        store->capacity = store->capacity == 0 ? 16 : store->capacity * 2;
-        store->chains = mem_realloc(store->chains, store->capacity * sizeof *store->chains);
-    }
-    store->chains[store->count++] = (struct cn_store_chain){
-        .chain = chain,
-        .generation = chain->generation,
-        .written = chain->written,
-        .apply_emitted = chain->apply_emitted,
-        .sync_number = sync_number,
-    };
-    chain->stores_in_flight++;
 }
 
 /* Verifications run one at a time, so a chain also waits for those of other chains. */

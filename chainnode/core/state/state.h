@@ -23,9 +23,6 @@ void cn_sessions_clear(struct cn_chain *chain);
 void cn_session_settled(struct cn_chain *chain, const struct cn_entry *entry);
 /* The joiner has no space and may be left waiting: nothing depends on it yet. */
 bool cn_source_is_waiting(const struct cn_chain *chain);
-/* Notes that the batch of `store` has writes of the chain. `sync_number` is the range of a resync
- * that is among them, or 0. */
-void cn_store_add_chain(struct cn_store *store, struct cn_chain *chain, uint64_t sync_number);
 /* The progress of a job on this chain, as a heartbeat reports it. */
 struct wire_job cn_chain_job(const struct cn_core *core, const struct cn_chain *chain,
                              enum wire_job_kind kind, uint64_t position);

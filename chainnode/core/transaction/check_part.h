@@ -3,7 +3,7 @@
 #ifndef CATENA_CHAINNODE_CORE_TRANSACTION_CHECK_PART_H
 #define CATENA_CHAINNODE_CORE_TRANSACTION_CHECK_PART_H
 
-#include "chainnode/core/types/cn_internal.h"
+#include "chainnode/core/objects/structs.h"
 
 /* `request` is the admission of the whole TXN, and `payload` this part's share. If the part passes,
  * it is appended to the parts of `record`. If it fails, `request` gets the outcome to be ordered.

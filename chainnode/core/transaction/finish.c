@@ -22,8 +22,8 @@ enum {
 void cn_txns_init(struct cn_core *core)
 {
     list_init(&core->txns.chains);
-    list_init(&core->txns.notices);
-    list_init(&core->txns.queue);
+    list_init(&CN_TXN_WORK(core)->notices);
+    list_init(&CN_TXN_WORK(core)->queue);
 }
 
 void cn_txns_free(struct cn_core *core)
@@ -54,7 +54,7 @@ static void tell_home(struct cn_core *core, const struct cn_txn *txn, uint64_t l
  * have gathered by the next tick. */
 static bool is_cheap_now(const struct cn_core *core, const struct cn_chain *chain)
 {
-    return chain->written < chain->applied.lsn || core->now_us >= core->txns.due_us;
+    return chain->written < chain->applied.lsn || core->now_us >= CN_TXN_WORK(core)->due_us;
 }
 
 static bool is_watched(const struct cn_core *core, const struct cn_txn *txn)
@@ -134,7 +134,7 @@ static void finish_chain(struct cn_core *core, struct cn_chain *chain)
     else if (list_is_empty(&txns->all) &&
              (txns->state == CN_TXNS_COMPLETE || txns->state == CN_TXNS_UNLOADED))
         list_remove(&txns->node);
-    if (!list_is_empty(&chain->parked) && core->now_us >= core->txns.due_us)
+    if (!list_is_empty(&chain->parked) && core->now_us >= CN_TXN_WORK(core)->due_us)
         cn_chain_touch(core, chain); /* a read may have waited too long */
     if (!cn_is_head(chain) || chain->is_halted || core->chain_count == 0)
         return;
@@ -158,10 +158,11 @@ void cn_txns_flush(struct cn_core *core, cn_client_receiver *receive)
         cn_queue_resume(core, receive);
         cn_notices_send(core, cn_recv_resolve);
     }
-    if (core->now_us >= txns->due_us)
-        txns->due_us = core->now_us + TICK_US;
-    txns->is_active =
-        !list_is_empty(&txns->chains) || !list_is_empty(&txns->notices) || txns->queue_count > 0;
+    if (core->now_us >= CN_TXN_WORK(core)->due_us)
+        CN_TXN_WORK(core)->due_us = core->now_us + TICK_US;
+    txns->is_active = !list_is_empty(&txns->chains) ||
+                      !list_is_empty(&CN_TXN_WORK(core)->notices) ||
+                      CN_TXN_WORK(core)->queue_count > 0;
 }
 
 /* ---- for operators ---- */
@@ -204,7 +205,7 @@ bool cn_txns_progress(const struct cn_core *core, struct wire_job *ret_job)
 void cn_core_transactions(const struct cn_core *core, struct cn_transaction_counts *ret_counts)
 {
     const struct cn_txn *oldest = oldest_of_node(core);
-    *ret_counts = core->txns.counts;
+    *ret_counts = CN_TXN_WORK(core)->counts;
     ret_counts->oldest_us = oldest == NULL ? 0 : core->now_us - oldest->since_us;
     LIST_FOREACH (node, &core->txns.chains) {
         const struct cn_chain *chain = CONTAINER_OF(node, struct cn_chain, txns.node);

@@ -3,7 +3,7 @@
 #ifndef CATENA_CHAINNODE_CORE_TRANSACTION_FINISH_H
 #define CATENA_CHAINNODE_CORE_TRANSACTION_FINISH_H
 
-#include "chainnode/core/types/cn_internal.h"
+#include "chainnode/core/transaction/structs.h"
 
 void cn_txns_init(struct cn_core *core);
 /* After the chains were freed. */
@@ -15,7 +15,7 @@ bool cn_txns_progress(const struct cn_core *core, struct wire_job *ret_job);
 
 static inline uint64_t cn_txns_due_us(const struct cn_core *core)
 {
-    return core->txns.is_active ? core->txns.due_us : UINT64_MAX;
+    return core->txns.is_active ? CN_TXN_WORK(core)->due_us : UINT64_MAX;
 }
 
 #endif

@@ -3,6 +3,7 @@
 #include "base/features.h"
 #include "chainnode/core/format/rows_codec.h"
 #include "chainnode/core/integrity/counts.h"
+#include "chainnode/core/integrity/structs.h"
 #include "chainnode/core/objects/object.h"
 #include "chainnode/core/replica/rotten.h"
 #include "chainnode/core/state/effects.h"
@@ -55,7 +56,7 @@ static enum cn_txns_state compare_with_count(const struct cn_core *core,
 {
     struct cn_count_row count = {0};
     bool is_counted =
-        chain->counts.id != 0 && cn_counts_newest(core, chain, CN_TXN_BUCKET, &count) == ERR_OK;
+        CN_COUNTS(chain)->id != 0 && cn_counts_newest(core, chain, CN_TXN_BUCKET, &count) == ERR_OK;
     if (is_counted && chain->txns.open_count < count.rows && !PLANTED(R83_LOST_RECORD_UNNOTICED))
         return CN_TXNS_INCOMPLETE;
     return chain->txns.is_unreadable || (!is_counted && chain->proof.is_lossy) ? CN_TXNS_UNVERIFIED

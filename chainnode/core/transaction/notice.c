@@ -5,6 +5,7 @@
 #include "chainnode/core/state/keys.h"
 #include "chainnode/core/state/map.h"
 #include "chainnode/core/state/state.h"
+#include "chainnode/core/transaction/structs.h"
 #include "placement/placement.h"
 
 enum { CONNECT_US = 20000 }; /* the first message to a node waits this long for the connection */
@@ -48,7 +49,7 @@ void cn_notice_add(struct cn_core *core, const struct cn_chain *from, uint64_t l
         .commit_seq = name->commit_seq,
         .session_owner = name->session_owner,
     };
-    list_append(&core->txns.notices, &notice->node);
+    list_append(&CN_TXN_WORK(core)->notices, &notice->node);
     core->txns.is_active = true;
     const struct cn_peer *peer = cn_peer(core, head_of(core, to_chain));
     if (peer != NULL && !peer->is_wanted) {
@@ -64,7 +65,7 @@ void cn_notice_add_weights(struct cn_core *core, const struct cn_chain *from,
     cn_notice_add(core, from, 0, WIRE_RESOLVE_WEIGHED, name, to_chain);
     if (count == 0)
         return;
-    struct notice *notice = CONTAINER_OF(core->txns.notices.previous, struct notice, node);
+    struct notice *notice = CONTAINER_OF(CN_TXN_WORK(core)->notices.previous, struct notice, node);
     notice->weights = memcpy(mem_alloc(count * sizeof *weights), weights, count * sizeof *weights);
     notice->message.weights = notice->weights;
     notice->message.weights_count = count;
@@ -104,7 +105,7 @@ static bool deliver(struct cn_core *core, const struct notice *notice, cn_resolv
 
 void cn_notices_send(struct cn_core *core, cn_resolve_receiver *receive)
 {
-    LIST_FOREACH_SAFE (node, &core->txns.notices) {
+    LIST_FOREACH_SAFE (node, &CN_TXN_WORK(core)->notices) {
         struct notice *notice = CONTAINER_OF(node, struct notice, node);
         const struct cn_chain *from = notice->from;
         bool is_void =
@@ -116,6 +117,6 @@ void cn_notices_send(struct cn_core *core, cn_resolve_receiver *receive)
 
 void cn_notices_free(struct cn_core *core)
 {
-    LIST_FOREACH_SAFE (node, &core->txns.notices)
+    LIST_FOREACH_SAFE (node, &CN_TXN_WORK(core)->notices)
         notice_free(CONTAINER_OF(node, struct notice, node));
 }

@@ -6,6 +6,7 @@
 #include "chainnode/core/state/intents.h"
 #include "chainnode/core/state/map.h"
 #include "chainnode/core/state/state.h"
+#include "chainnode/core/transaction/structs.h"
 #include "chainnode/core/transaction/weigh.h"
 
 enum {
@@ -184,7 +185,7 @@ static bool meets_intent(struct cn_core *core, const struct needs *needs)
 static bool meets_older_request(const struct cn_core *core, const struct needs *needs)
 {
     for (uint32_t i = 0; i < needs->count; i++) {
-        const struct waiting *other = map_get(&core->txns.wanted, needs->hashes[i]);
+        const struct waiting *other = map_get(&CN_TXN_WORK(core)->wanted, needs->hashes[i]);
         if (other != NULL && &other->needs != needs && other->needs.chain == needs->chain &&
             !goes_before(needs, other))
             return true;
@@ -195,10 +196,10 @@ static bool meets_older_request(const struct cn_core *core, const struct needs *
 /* R173. A plain write holds nothing afterwards, so it may pass a transaction's writes too. */
 static bool meets_overdue_write(const struct cn_core *core, const struct needs *needs)
 {
-    if (core->txns.overdue.count == 0 || id128_is_none(needs->id))
+    if (CN_TXN_WORK(core)->overdue.count == 0 || id128_is_none(needs->id))
         return false;
     for (uint32_t i = 0; i < needs->exclusive; i++) {
-        const struct waiting *other = map_get(&core->txns.overdue, needs->hashes[i]);
+        const struct waiting *other = map_get(&CN_TXN_WORK(core)->overdue, needs->hashes[i]);
         if (other != NULL && other->needs.chain == needs->chain &&
             (i >= needs->exclusive - needs->checks || id128_is_none(other->needs.id)))
             return true;
@@ -209,18 +210,19 @@ static bool meets_overdue_write(const struct cn_core *core, const struct needs *
 static void want(struct cn_core *core, struct waiting *waiting)
 {
     for (uint32_t i = 0; i < waiting->needs.exclusive; i++) {
-        const struct waiting *other = map_get(&core->txns.wanted, waiting->hashes[i]);
+        const struct waiting *other = map_get(&CN_TXN_WORK(core)->wanted, waiting->hashes[i]);
         if (other == NULL || goes_before(&waiting->needs, other))
-            (void)map_put(&core->txns.wanted, waiting->hashes[i], waiting);
-        if (waiting->needs.is_overdue && map_get(&core->txns.overdue, waiting->hashes[i]) == NULL)
-            (void)map_put(&core->txns.overdue, waiting->hashes[i], waiting);
+            (void)map_put(&CN_TXN_WORK(core)->wanted, waiting->hashes[i], waiting);
+        if (waiting->needs.is_overdue &&
+            map_get(&CN_TXN_WORK(core)->overdue, waiting->hashes[i]) == NULL)
+            (void)map_put(&CN_TXN_WORK(core)->overdue, waiting->hashes[i], waiting);
     }
 }
 
 /* ---- the queue ---- */
 
 /* Requests with checks get half of the queue, because those who may only read can send them. */
-static bool has_room(const struct cn_txns *txns, const struct needs *needs)
+static bool has_room(const struct cn_txn_work *txns, const struct needs *needs)
 {
     unsigned divisor = needs->checks > 0 ? 2 : 1;
     return txns->queue_count < KEY_QUEUE_MAX / divisor &&
@@ -231,7 +233,7 @@ static bool has_room(const struct cn_txns *txns, const struct needs *needs)
 static void enqueue(struct cn_core *core, const struct cn_event *event, const struct needs *needs,
                     struct cn_weighing *weighing)
 {
-    struct cn_txns *txns = &core->txns;
+    struct cn_txn_work *txns = CN_TXN_WORK(core);
     size_t hashes_bytes = needs->count * sizeof *needs->hashes;
     struct waiting *waiting = mem_calloc(1, sizeof *waiting + hashes_bytes);
     waiting->conn = event->conn;
@@ -239,7 +241,7 @@ static void enqueue(struct cn_core *core, const struct cn_event *event, const st
     waiting->needs = *needs;
     waiting->needs.hashes = memcpy(waiting->hashes, needs->hashes, hashes_bytes);
     waiting->since_us = core->now_us;
-    waiting->has_quota_news = core->quotas.is_answer_due;
+    waiting->has_quota_news = CN_QUOTAS(core)->is_answer_due;
     waiting->weighing = weighing;
     struct list_node *next = &txns->queue;
     while (next->previous != &txns->queue &&
@@ -249,22 +251,22 @@ static void enqueue(struct cn_core *core, const struct cn_event *event, const st
     want(core, waiting);
     txns->queue_count++;
     txns->queue_bytes += needs->bytes;
-    txns->is_active = true;
+    core->txns.is_active = true;
 }
 
 /* The next FLUSH gives its hashes to the requests behind it. */
 static void dequeue(struct cn_core *core, struct waiting *waiting)
 {
     for (uint32_t i = 0; i < waiting->needs.exclusive; i++) {
-        if (map_get(&core->txns.wanted, waiting->hashes[i]) == waiting)
-            (void)map_remove(&core->txns.wanted, waiting->hashes[i]);
-        if (map_get(&core->txns.overdue, waiting->hashes[i]) == waiting)
-            (void)map_remove(&core->txns.overdue, waiting->hashes[i]);
+        if (map_get(&CN_TXN_WORK(core)->wanted, waiting->hashes[i]) == waiting)
+            (void)map_remove(&CN_TXN_WORK(core)->wanted, waiting->hashes[i]);
+        if (map_get(&CN_TXN_WORK(core)->overdue, waiting->hashes[i]) == waiting)
+            (void)map_remove(&CN_TXN_WORK(core)->overdue, waiting->hashes[i]);
     }
     mem_free(waiting->weighing);
     list_remove(&waiting->node);
-    core->txns.queue_count--;
-    core->txns.queue_bytes -= waiting->needs.bytes;
+    CN_TXN_WORK(core)->queue_count--;
+    CN_TXN_WORK(core)->queue_bytes -= waiting->needs.bytes;
     wire_message_release(&waiting->message);
     mem_free(waiting);
 }
@@ -276,7 +278,7 @@ static void refuse(struct cn_core *core, uint64_t conn, const struct wire_messag
 
 static void end_reservation(struct cn_core *core, const struct wire_txn *txn)
 {
-    LIST_FOREACH_SAFE (node, &core->txns.queue) {
+    LIST_FOREACH_SAFE (node, &CN_TXN_WORK(core)->queue) {
         struct waiting *waiting = CONTAINER_OF(node, struct waiting, node);
         if (!is_reservation(&waiting->message) || !id128_equal(waiting->needs.id, txn->id) ||
             waiting->needs.chain->id != txn->chain)
@@ -304,7 +306,7 @@ static bool refuse_if_ahead(struct cn_core *core, const struct cn_event *event)
 bool cn_queue_takes(struct cn_core *core, const struct cn_event *event)
 {
     const struct wire_message *message = event->message;
-    if (core->txns.is_resuming)
+    if (CN_TXN_WORK(core)->is_resuming)
         return false;
     if (message->type == WIRE_TXN)
         end_reservation(core, &message->u.txn);
@@ -322,9 +324,9 @@ bool cn_queue_takes(struct cn_core *core, const struct cn_event *event)
     bool has_conflict = is_blocked || meets_older_request(core, &needs);
     if (!must_wait && !has_conflict)
         return false;
-    if (has_room(&core->txns, &needs)) {
+    if (has_room(CN_TXN_WORK(core), &needs)) {
         enqueue(core, event, &needs, weighing);
-        core->txns.counts.waits += has_conflict && !is_reservation(message) ? 1 : 0;
+        CN_TXN_WORK(core)->counts.waits += has_conflict && !is_reservation(message) ? 1 : 0;
         return true;
     }
     mem_free(weighing);
@@ -339,13 +341,13 @@ static void run(struct cn_core *core, const struct waiting *waiting, cn_client_r
                                    .now_us = core->now_us,
                                    .conn = waiting->conn,
                                    .message = &waiting->message};
-    core->txns.is_resuming = true;
-    core->txns.weighing = waiting->weighing;
-    core->quotas.is_answer_due = waiting->has_quota_news;
+    CN_TXN_WORK(core)->is_resuming = true;
+    CN_TXN_WORK(core)->weighing = waiting->weighing;
+    CN_QUOTAS(core)->is_answer_due = waiting->has_quota_news;
     receive(core, &event);
-    core->quotas.is_answer_due = false;
-    core->txns.weighing = NULL;
-    core->txns.is_resuming = false;
+    CN_QUOTAS(core)->is_answer_due = false;
+    CN_TXN_WORK(core)->weighing = NULL;
+    CN_TXN_WORK(core)->is_resuming = false;
 }
 
 static bool must_stay(struct cn_core *core, struct waiting *waiting, uint64_t waited_us)
@@ -388,7 +390,7 @@ static bool resume(struct cn_core *core, struct waiting *waiting, cn_client_rece
 
 void cn_queue_resume(struct cn_core *core, cn_client_receiver *receive)
 {
-    LIST_FOREACH_SAFE (node, &core->txns.queue) {
+    LIST_FOREACH_SAFE (node, &CN_TXN_WORK(core)->queue) {
         struct waiting *waiting = CONTAINER_OF(node, struct waiting, node);
         if (core->is_dead || resume(core, waiting, receive))
             want(core, waiting);
@@ -399,7 +401,7 @@ void cn_queue_resume(struct cn_core *core, cn_client_receiver *receive)
 
 void cn_queue_weighed(struct cn_core *core, const struct wire_resolve *answer)
 {
-    LIST_FOREACH (node, &core->txns.queue) {
+    LIST_FOREACH (node, &CN_TXN_WORK(core)->queue) {
         struct waiting *waiting = CONTAINER_OF(node, struct waiting, node);
         const struct wire_txn *txn = &waiting->message.u.txn;
         if (waiting->weighing != NULL && id128_equal(txn->id, answer->id) &&
@@ -411,7 +413,7 @@ void cn_queue_weighed(struct cn_core *core, const struct wire_resolve *answer)
 
 void cn_queue_forget_conn(struct cn_core *core, uint64_t conn)
 {
-    LIST_FOREACH_SAFE (node, &core->txns.queue) {
+    LIST_FOREACH_SAFE (node, &CN_TXN_WORK(core)->queue) {
         struct waiting *waiting = CONTAINER_OF(node, struct waiting, node);
         if (waiting->conn == conn)
             dequeue(core, waiting);
@@ -420,8 +422,8 @@ void cn_queue_forget_conn(struct cn_core *core, uint64_t conn)
 
 void cn_queue_free(struct cn_core *core)
 {
-    LIST_FOREACH_SAFE (node, &core->txns.queue)
+    LIST_FOREACH_SAFE (node, &CN_TXN_WORK(core)->queue)
         dequeue(core, CONTAINER_OF(node, struct waiting, node));
-    map_release(&core->txns.wanted);
-    map_release(&core->txns.overdue);
+    map_release(&CN_TXN_WORK(core)->wanted);
+    map_release(&CN_TXN_WORK(core)->overdue);
 }

@@ -7,6 +7,7 @@
 #include "chainnode/core/transaction/notice.h"
 #include "chainnode/core/transaction/queue.h"
 #include "chainnode/core/transaction/resolve.h"
+#include "chainnode/core/transaction/structs.h"
 #include "chainnode/core/transaction/weigh.h"
 #include "chainnode/core/write/admission.h"
 
@@ -60,7 +61,7 @@ static void answer(struct cn_core *core, struct cn_chain *chain, const struct cn
     cn_notice_add(core, chain, PLANTED(R80_ANSWERED_AT_ONCE) ? 0 : chain->applied.lsn,
                   WIRE_RESOLVE_ABORTED, name, asker);
     cn_session_evict(core, chain, name->session);
-    core->txns.counts.aborted += note.update.session != 0 ? 1 : 0;
+    CN_TXN_WORK(core)->counts.aborted += note.update.session != 0 ? 1 : 0;
 }
 
 static struct cn_participant *participant_of(const struct cn_txn_record *record, uint32_t chain)

@@ -14,6 +14,7 @@
 #include "chainnode/core/transaction/check_part.h"
 #include "chainnode/core/transaction/notice.h"
 #include "chainnode/core/transaction/resolve.h"
+#include "chainnode/core/transaction/structs.h"
 #include "chainnode/core/transaction/weigh.h"
 #include "chainnode/core/types/spaces.h"
 #include "chainnode/core/write/admission.h"
@@ -290,7 +291,7 @@ static void order_failure(struct request *request)
 {
     order_abort(request, &request->admission);
     if (request->txn->step == WIRE_TXN_COMMIT || request->record.participants_count > 0)
-        request->core->txns.counts.aborted++;
+        CN_TXN_WORK(request->core)->counts.aborted++;
 }
 
 /* For a request that did not run. If one participant's question has spent its number, the home
@@ -330,7 +331,7 @@ static void order_commit(struct request *request)
     if (entry == NULL || entry->update.origin.lsn < txn->origin.lsn)
         entry = cn_entry_at(chain, txn->origin.lsn);
     cn_entry_add_waiter(entry, conn, request->txn->request);
-    core->txns.counts.committed++;
+    CN_TXN_WORK(core)->counts.committed++;
 }
 
 void cn_recv_txn(struct cn_core *core, const struct cn_event *event)

@@ -4,7 +4,7 @@
 #ifndef CATENA_CHAINNODE_CORE_TRANSACTION_RESOLVE_H
 #define CATENA_CHAINNODE_CORE_TRANSACTION_RESOLVE_H
 
-#include "chainnode/core/types/cn_internal.h"
+#include "chainnode/core/objects/structs.h"
 
 /* Whether this node is the chain's head, and may order entries that finish a transaction now. */
 bool cn_txn_may_order(const struct cn_core *core, const struct cn_chain *chain);

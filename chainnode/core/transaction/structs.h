@@ -1,132 +1,27 @@
-/* The state of transactions (R77-R84): their records, their intents, and what waits for them. */
+/* The state of transaction/ (R77-R84). types/txn.h has the records and their intents. */
 #ifndef CATENA_CHAINNODE_CORE_TRANSACTION_STRUCTS_H
 #define CATENA_CHAINNODE_CORE_TRANSACTION_STRUCTS_H
 
-#include "base/list.h"
-#include "base/map.h"
-#include "chainnode/core/cn_core.h"
-#include "chainnode/core/state/structs.h"
+#include "chainnode/core/write/structs.h"
 
-struct cn_chain;
-struct cn_weighing;
-
-/* Identifies an attempt, and the one COMMIT that can commit it (R77). */
-struct cn_txn_name {
-    struct id128 id;
-    uint64_t home_bucket;
-    struct slice home_key;
-    uint64_t session;
-    uint64_t commit_seq;
-    uint64_t session_owner;
-};
-
-/* A part that has passed all checks. Fields without a comment are those of struct cn_update. */
-struct cn_txn_part {
-    uint8_t action;       /* enum wire_txn_action */
-    uint8_t cause;        /* enum wire_change_cause */
-    uint8_t version_kind; /* cn_version_kind() of its bucket when it was checked */
-    bool bypasses_governance;
-    uint64_t bucket;
-    struct slice key;
-    struct cn_value value;
-    struct slice payload;  /* the inline value, or the chosen parts of a multipart upload */
-    struct origin removed; /* a deletion by id: that id; otherwise none */
-    uint64_t fence_hash;   /* of the fence that guards it (state/intents.h); 0: none */
-    uint64_t mtime_ms;
-    uint64_t cluster_time_ms;
-    struct cn_amount adds; /* to its bucket, if that has a quota (R51) */
-};
-
-/* The keys that a chain had after so many splits. */
-struct cn_participant {
-    uint32_t chain;
-    uint32_t splits;
-    bool is_done; /* it has resolved; known only to the head, and not stored */
-};
-
-/* What a chain stores of a transaction. The id is the record's key. */
-struct cn_txn_record {
-    struct cn_txn_name name;
-    bool is_commit;     /* it is the commit record of the home (R78) */
-    uint64_t begun_ms;  /* the transaction's age (R82) */
-    struct id128 token; /* the idempotency key, which is remembered when the parts are resolved */
-    uint64_t digest;    /* of the request, remembered with the token; 0: none (R86) */
-    struct cn_txn_part *parts;
-    uint32_t parts_count;
-    struct cn_participant *participants;
-    uint32_t participants_count;
-};
-
-enum cn_txn_outcome { CN_TXN_UNDECIDED, CN_TXN_COMMITTED, CN_TXN_ABORTED };
-
-/* Links a transaction into the node's index under one hash. */
-struct cn_intent {
-    struct cn_intent *next; /* with the same hash */
-    struct cn_txn *txn;
-    uint64_t hash;
-    bool is_write;
-};
-
-/* A transaction record in the memory of a serving replica. It stays from the entry that stores it
- * until the entry that replaces or deletes it leaves the log. */
-struct cn_txn {
-    struct list_node node; /* in its chain's `all` */
-    struct cn_chain *chain;
-    struct cn_txn_record record; /* its slices point into `bytes` */
-    struct buf *bytes;
-    struct origin origin; /* of the entry that stored it */
-    uint64_t ended_lsn;   /* of the entry that replaces or deletes it; 0: it is *open* */
-    uint64_t map_version; /* the node's, when it got the record */
-    uint64_t since_us;    /* when it got the record */
-    uint64_t restarts; /* then, the sum of the newest restart epochs of its other chains (R160) */
-
-    /* Only a head uses these. */
-    enum cn_txn_outcome outcome;
-    bool is_awaited;   /* some request waits for it, so it is resolved without delay */
-    bool is_untouched; /* this head has ordered the record, and none of its writes yet */
-    uint64_t due_us;   /* of the next message about it, or the next try to resolve it */
-    uint64_t pause_us; /* between repetitions; 0: nothing was sent yet */
-
-    uint32_t intents_count;
-    struct cn_intent intents[];
-};
-
-/* Whether a replica has all of its chain's transaction records in memory (R83). */
-enum cn_txns_state {
-    CN_TXNS_UNLOADED,   /* it does not serve the chain */
-    CN_TXNS_COMPLETE,   /* a record that it lacks does not exist */
-    CN_TXNS_UNVERIFIED, /* the replica is corrupt, but nothing shows that such a record is lost */
-    CN_TXNS_INCOMPLETE, /* some are lost, so any key may have an intent */
-};
-
-struct cn_chain_txns {
-    struct list_node node; /* in the node's `chains` */
-    struct list_node all;  /* struct cn_txn, oldest first */
-    uint32_t open_count;
-    enum cn_txns_state state;
-    uint64_t
-        awaited_lsn; /* at the tail: the head was told that readers wait for records up to here */
-    bool is_unreadable; /* the scan of the records has failed */
-    uint64_t reload_us; /* unless they are complete: when they are read again */
-};
-
-struct cn_txns {
-    bool is_active;       /* one of the three lists may have items */
-    bool has_news;        /* something has become possible that the running FLUSH has passed */
-    bool is_poll_waiting; /* a request for changes waits for an intent to go */
-    bool is_resuming;     /* the request being handled comes from the queue */
+/* What waits for transactions, and when they need attention. */
+struct cn_txn_work {
+    bool is_resuming;                   /* the request being handled comes from the queue */
     const struct cn_weighing *weighing; /* of that request (weigh.h), or NULL */
-    struct list_node chains;            /* those with records in memory, or with records in doubt */
     struct list_node notices;           /* messages that wait for an entry to commit (notice.h) */
     struct list_node queue;             /* requests that wait for keys, oldest first (queue.h) */
     uint32_t queue_count;
     uint64_t queue_bytes;
-    struct map intents; /* hash -> struct cn_intent */
     struct map wanted;  /* hash -> the oldest request in the queue that needs it */
     struct map overdue; /* hash -> a request in the queue whose write of it goes before checks */
     uint64_t due_us;
-    uint64_t *deletions; /* counters for R84; NULL until a reader has asked */
     struct cn_transaction_counts counts;
 };
+
+struct cn_core_transaction {
+    struct cn_core_write below;
+    struct cn_txn_work txn_work;
+};
+#define CN_TXN_WORK(core) (&CN_CORE_FLOOR(transaction, core)->txn_work)
 
 #endif

@@ -6,6 +6,7 @@
 #include "chainnode/core/state/keys.h"
 #include "chainnode/core/state/state.h"
 #include "chainnode/core/transaction/notice.h"
+#include "chainnode/core/transaction/structs.h"
 #include "chainnode/core/write/quota.h"
 
 enum { ASK_AGAIN_US = 100000 };
@@ -104,13 +105,13 @@ void cn_weighing_take(struct cn_weighing *weighing, const struct wire_resolve *a
 
 bool cn_weigh_is_unprepared(const struct cn_core *core)
 {
-    return core->txns.weighing != NULL && core->txns.weighing->is_unprepared;
+    return CN_TXN_WORK(core)->weighing != NULL && CN_TXN_WORK(core)->weighing->is_unprepared;
 }
 
 bool cn_weigh_admits(struct cn_core *core, const struct cn_chain *home,
                      const struct cn_admission *admission, const struct cn_txn_record *record)
 {
-    const struct cn_weighing *weighing = core->txns.weighing;
+    const struct cn_weighing *weighing = CN_TXN_WORK(core)->weighing;
     struct cn_addition additions[BOUND_TRANSACTION_KEYS];
     uint32_t count = 0;
     for (uint32_t i = 0; i < record->parts_count; i++)

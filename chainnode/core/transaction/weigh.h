@@ -3,7 +3,7 @@
 #ifndef CATENA_CHAINNODE_CORE_TRANSACTION_WEIGH_H
 #define CATENA_CHAINNODE_CORE_TRANSACTION_WEIGH_H
 
-#include "chainnode/core/types/cn_internal.h"
+#include "chainnode/core/objects/structs.h"
 
 /* ---- at the home ---- */
 

@@ -1,7 +1,8 @@
-/* Inside the chain node's core: the state of a node and of each of its chains.
+/* Inside the chain node's core: the state of a node and of each of its chains that all floors
+ * share.
  *
- * Not an interface: only files of the core include it. Each subfolder has its part of the state in
- * its own structs.h, which holds data only. Positions of a chain, always in this order
+ * Not an interface: only files of the core include it. What a higher floor adds is in the structs.h
+ * of its folder (see CN_CORE_FLOOR). Positions of a chain, always in this order
  * (cn_core_check asserts it):
  *
  *   trimmed <= settled <= apply_emitted <= committed <= durable <= written <= applied
@@ -19,27 +20,19 @@
 #include "base/planted.h"
 #include "base/prng.h"
 #include "chainnode/core/cn_core.h"
-#include "chainnode/core/coding/structs.h"
-#include "chainnode/core/fragment/structs.h"
-#include "chainnode/core/integrity/structs.h"
-#include "chainnode/core/objects/structs.h"
-#include "chainnode/core/repair/structs.h"
-#include "chainnode/core/replica/structs.h"
-#include "chainnode/core/replication/structs.h"
-#include "chainnode/core/rescue/structs.h"
-#include "chainnode/core/resync/structs.h"
-#include "chainnode/core/snapshot/structs.h"
-#include "chainnode/core/split/structs.h"
-#include "chainnode/core/state/structs.h"
-#include "chainnode/core/transaction/structs.h"
 #include "chainnode/core/types/changes.h"
+#include "chainnode/core/types/cluster.h"
 #include "chainnode/core/types/cn_rows.h"
-#include "chainnode/core/write/structs.h"
+#include "chainnode/core/types/log_entry.h"
+#include "chainnode/core/types/neighbours.h"
+#include "chainnode/core/types/soundness.h"
+#include "chainnode/core/types/txn.h"
 #include "wire/proof.h"
 
-enum {
-    CN_STORES_MAX = 2, /* batches in flight: more only makes groups smaller */
-    CN_BEATS = 64,     /* heartbeats whose send time is remembered (R30) */
+struct cn_chain_coding {
+    struct cn_coding_head *head; /* owned; only at a head, and only for one epoch */
+    uint64_t changed_lsn;        /* of the last applied entry that changed a coding record */
+    bool has_unqueued;           /* lost records may have kept objects out of the queue (R97) */
 };
 
 struct cn_chain {
@@ -66,9 +59,7 @@ struct cn_chain {
     uint64_t pruned_epoch; /* in which this head has told the others so */
     uint32_t prune_tries;  /* walks that found none, while entries were applied */
 
-    struct cn_lineage lineage;
     struct cn_trust trust;
-    struct cn_key_log key_log;
     bool was_member;    /* the row before this one named this node, in whichever incarnation */
     bool is_held_back;  /* the row gives this node a role, which waits for rescue.c (R62) */
     bool is_blocked;    /* corruption or a full disk stops the work that any role would wait for */
@@ -88,15 +79,10 @@ struct cn_chain {
     uint64_t written;
     struct origin applied;
     struct cn_content content;
-    struct cn_counts counts;
-    struct cn_tally *tallies[CN_TALLY_KINDS]; /* owned or NULL (tally.h) */
     struct cn_proof proof;
-    struct cn_bad_chunks bad;
     struct cn_lost_records lost;
     struct cn_losses losses;
     struct cn_loss_lsns loss_lsns;
-    struct cn_loss_work loss_work;
-    struct cn_stale_donor donor;
     uint64_t hollow_lsn; /* entries up to here may lack their corrupt chunk: none is forwarded */
     uint64_t inherited;
     uint64_t predecessor_stable; /* learnt in this epoch (R7) */
@@ -110,11 +96,8 @@ struct cn_chain {
     uint64_t session_floor;     /* applied */
     uint64_t session_floor_accepted;
     uint64_t floor_check_beat; /* not 0: its reply shows whether the floor is too high (R63) */
-    struct cn_chain_snapshots snapshots;
-    struct cn_obedience obedience;
     struct cn_chain_txns txns;
     struct cn_chain_coding coding;
-    struct cn_claim_leases claim_leases;
     uint64_t sweep_us; /* at the head: when locks, history and fences are looked through next */
     struct cn_sweep *sweep; /* owned: one that is under way */
     uint64_t changed_lsn;   /* of the newest committed entry that a history has (R56) */
@@ -122,7 +105,6 @@ struct cn_chain {
     struct cn_successor successor;
     struct cn_predecessor predecessor;
     struct cn_source source;
-    struct cn_return joiner; /* at the tail, in this epoch */
     struct cn_target target;
     bool mark_due;
     bool ack_due;
@@ -140,26 +122,6 @@ struct cn_chain {
     uint64_t report_sent;
     uint64_t report_sent_beat;
     uint64_t report_acked;
-};
-
-struct cn_store_chain {
-    struct cn_chain *chain;
-    uint64_t generation;
-    uint64_t written;
-    uint64_t apply_emitted;
-    uint64_t sync_number; /* range in this batch, 0 = none */
-};
-
-struct cn_store {
-    uint64_t token;
-    uint64_t since_us; /* handed to the driver */
-    bool is_sync;
-    bool has_map;
-    uint64_t map_version; /* of the stored map, once this batch is stored */
-    uint64_t founding;    /* remembered when it is stored */
-    struct cn_store_chain *chains;
-    uint32_t count;
-    uint32_t capacity;
 };
 
 /* The batch that a background job writes into (jobs.h), and what the job says about its writes. */
@@ -188,7 +150,8 @@ struct cn_core {
     struct cn_arena *arena;     /* what emitted messages point at; emptied by the next step */
     struct cn_entry *dead;      /* entries freed by the next step */
 
-    struct map chains; /* id -> struct cn_chain */
+    struct map chains;  /* id -> struct cn_chain */
+    size_t chain_bytes; /* of a chain with the parts of all floors */
     struct list_node active;
     struct list_node dirty;
     struct map keys[CN_INDEX_COUNT]; /* hash -> newest struct cn_entry */
@@ -199,6 +162,7 @@ struct cn_core {
     uint64_t backlog_us;    /* the latest cn_peer.backlog_us */
     uint64_t narrow_us;     /* when a background transfer last found the links slow; 0: never */
     uint64_t rest_until_us; /* no background transfer starts before */
+    uint64_t client_us;     /* when a client's request or update last arrived */
     struct map peers;
     bool are_peers_stale;
     struct map buckets;
@@ -213,6 +177,7 @@ struct cn_core {
     uint64_t map_due_us;        /* else it goes with the next batch, or at this time */
     uint64_t stored_map;        /* its version */
     uint64_t synced_map;        /* the version that is known to be on the disk */
+    uint64_t map_at_start;      /* the version of the stored map that this process found */
     uint64_t founding;          /* number of the masters that are obeyed (R47) */
     uint64_t founding_stored;
     uint64_t term_id;        /* of `stored_map` (R152); 0: it has none */
@@ -220,8 +185,6 @@ struct cn_core {
     uint32_t stored_level;   /* the highest feature level that this node was ever told */
     uint64_t summary_digest; /* of the level and summary that this process stored; 0: none yet */
 
-    struct cn_store stores[CN_STORES_MAX]; /* oldest first */
-    uint32_t stores_count;
     uint64_t next_token;
     uint64_t stored_token; /* of the newest batch that is stored */
     uint64_t synced_token; /* of the newest one that was synced */
@@ -230,60 +193,36 @@ struct cn_core {
     uint32_t proofs_wanted; /* chains that wait for a walk of the driver */
     bool is_proof_running;
     uint64_t proof_token;
-    struct cn_repair repair;
-    struct cn_pace pace;
     uint32_t updated_chain; /* the chain whose update was last decided or applied */
+    bool may_skip;          /* the entry that is being applied takes a corrupt record for absent */
+    bool has_skipped;       /* and it has met one */
 
-    uint64_t time_ms;       /* committed (R55); 0: not heard */
-    uint64_t running_ms;    /* the leader would commit this time, at least time_ms (R128) */
-    uint64_t awaited_ms;    /* a request waits for the committed time to reach this date */
-    uint64_t clock_ms;      /* of the masters, */
-    uint64_t clock_us;      /* when the heartbeat left whose answer told both */
-    uint32_t claims_count;  /* with a lease here */
-    struct list_node polls; /* requests for changes that wait */
-    uint32_t polls_count;
-    uint32_t polls_left;             /* so many at the front still wait for their look */
-    struct list_node polls_unloaded; /* those whose records no thread has begun to load */
-    uint32_t polls_loading;          /* loads in flight */
-    uint64_t polls_due_us;           /* none of them needs a look before */
+    uint64_t time_ms;    /* committed (R55); 0: not heard */
+    uint64_t running_ms; /* the leader would commit this time, at least time_ms (R128) */
+    uint64_t awaited_ms; /* a request waits for the committed time to reach this date */
+    uint64_t clock_ms;   /* of the masters, */
+    uint64_t clock_us;   /* when the heartbeat left whose answer told both */
 
-    struct list_node lists; /* all listings, oldest first (read/list_queue.h) */
-    struct list_node scans; /* the running scans that serve them */
-    uint64_t probes_begun;  /* the last id of a probe of a count (integrity/counts.h) */
+    uint64_t polls_due_us; /* no waiting request for changes needs a look before */
+    uint64_t probes_begun; /* the last id of a probe of a count (integrity/counts.h) */
     uint32_t parked_count;
-    struct list_node purges; /* in the order they fall due */
-    struct cn_old_copy old_copy;
-    struct cn_orders orders;
-    uint32_t chain_count;       /* of the installed map */
-    uint32_t chains_founded;    /* 0: none was ever split */
-    uint32_t chains_wanted;     /* 0: none is to be split */
-    struct cn_chain *splitting; /* the one that has a twin */
-    struct cn_prune prune;
-    struct cn_recount recount;
-    struct cn_rescue rescue;
-    struct map upload_watches;
-    uint32_t upload_watches_count;
-    uint64_t upload_round;
+    struct list_node purges;      /* in the order they fall due */
+    struct list_node held_purges; /* struct cn_purge: due, but the upload is coded (R99) */
+    uint32_t chain_count;         /* of the installed map */
+    uint32_t chains_founded;      /* 0: none was ever split */
+    uint32_t chains_wanted;       /* 0: none is to be split */
+    struct cn_chain *splitting;   /* the one that has a twin */
 
     bool is_full;
     uint8_t spare; /* with is_full: enum wire_spare */
-    uint64_t space_total;
-    uint64_t space_free;
-    uint64_t data_bytes;
-    uint64_t disk_done_us;  /* the last synced batch was stored then, 0: none yet */
-    uint64_t disk_batch_us; /* what such a batch takes */
 
     uint64_t beat;
-    uint64_t beat_sent_us[CN_BEATS];
     uint64_t challenge; /* highest of a master: each heartbeat echoes it */
     uint32_t features;  /* highest level that a master said is switched on (base/features.h) */
-    bool is_full_report_wanted;
     bool is_beat_wanted;
     uint64_t lease_until_us; /* granted under a map that is installed */
     uint64_t lease_waiting_until_us;
     uint64_t lease_waiting_map;
-    uint64_t next_beat_us;
-    uint64_t early_beat_us; /* news do not cause a heartbeat before this time */
     uint64_t next_idle_us;
     uint64_t next_uploads_us;
     uint64_t sync_counter;
@@ -292,17 +231,22 @@ struct cn_core {
     uint64_t counts_begun;
     uint64_t next_session;      /* the masters have issued only lower ids (R63); 0: unknown */
     uint64_t next_session_beat; /* the heartbeat whose reply said so */
-    struct cn_single_writes single;
-    struct cn_quotas quotas;
-    struct cn_deletions deletions;
-    struct blocked_keys *blocked_keys; /* owned; NULL until a key is blocked */
     struct cn_groups groups;
-    struct cn_fragments fragments;
+    struct cn_holder *holder; /* owned; NULL until the node knows of a group or a slot */
+    struct cn_coder *coder;   /* owned; NULL until this node meets erasure coding */
     struct cn_txns txns;
-    struct cn_snapshots snapshots;
-    struct cn_coding coding;
+    struct cn_hold holds[BOUND_SNAPSHOT_HOLDS];
+    uint32_t holds_count;
     uint64_t dropped; /* messages refused as malformed or out of place */
 };
+
+/* A node is one allocation, and so is a chain. Each floor's struct begins with that of the floor
+ * below, so its members lie at constant offsets from `core` or `chain`, and only a file that
+ * includes the floor's structs.h can reach them. These convert the pointer and keep its const. */
+#define CN_CORE_FLOOR(floor, core)                                                                 \
+    _Generic((core), struct cn_core *: (struct cn_core_##floor *)(core), const struct cn_core *: (const struct cn_core_##floor *)(core))
+#define CN_CHAIN_FLOOR(floor, chain)                                                               \
+    _Generic((chain), struct cn_chain *: (struct cn_chain_##floor *)(chain), const struct cn_chain *: (const struct cn_chain_##floor *)(chain))
 
 /* Handles a client's request. Code that has made one wait passes it here again. */
 typedef void cn_client_receiver(struct cn_core *core, const struct cn_event *event);

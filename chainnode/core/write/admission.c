@@ -445,7 +445,7 @@ void cn_admit(struct cn_core *core, struct cn_chain *chain, struct cn_admission 
 {
     /* R97: the QUEUED record comes first, so that no failover leaves an object without it. */
     struct cn_queueing queueing;
-    if (core->coding.coder != NULL && admission->update.kind == WIRE_ENTRY_PUT &&
+    if (core->coder != NULL && admission->update.kind == WIRE_ENTRY_PUT &&
         cn_queueing_of_put(core, admission, &queueing) && !PLANTED(R97_NOT_QUEUED))
         cn_admit_queued(core, chain, &queueing);
     order(core, chain, admission);

@@ -2,7 +2,7 @@
 #ifndef CATENA_CHAINNODE_CORE_ADMISSION_H
 #define CATENA_CHAINNODE_CORE_ADMISSION_H
 
-#include "chainnode/core/types/cn_internal.h"
+#include "chainnode/core/objects/structs.h"
 #include "chainnode/core/types/spaces.h"
 #include "wire/spare.h"
 

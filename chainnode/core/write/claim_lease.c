@@ -2,6 +2,7 @@
 
 #include "base/hash.h"
 #include "chainnode/core/replica/refuse.h"
+#include "chainnode/core/write/structs.h"
 
 static uint64_t hash_of(uint64_t bucket, struct slice key, struct id128 owner)
 {
@@ -11,7 +12,8 @@ static uint64_t hash_of(uint64_t bucket, struct slice key, struct id128 owner)
 struct cn_claim_lease *cn_claim_lease_find(const struct cn_chain *chain, uint64_t bucket,
                                            struct slice key, struct id128 owner)
 {
-    struct cn_claim_lease *at = map_get(&chain->claim_leases.by_hash, hash_of(bucket, key, owner));
+    struct cn_claim_lease *at =
+        map_get(&CN_CLAIM_LEASES(chain)->by_hash, hash_of(bucket, key, owner));
     while (at != NULL &&
            (at->bucket != bucket || !id128_equal(at->owner, owner) || !slice_equal(at->key, key)))
         at = at->next;
@@ -21,8 +23,8 @@ struct cn_claim_lease *cn_claim_lease_find(const struct cn_chain *chain, uint64_
 void cn_claim_lease_set(struct cn_chain *chain, struct cn_claim_lease *lease, uint64_t until_us)
 {
     lease->until_us = until_us;
-    if (until_us < chain->claim_leases.due_us)
-        chain->claim_leases.due_us = until_us;
+    if (until_us < CN_CLAIM_LEASES(chain)->due_us)
+        CN_CLAIM_LEASES(chain)->due_us = until_us;
 }
 
 struct cn_claim_lease *cn_claim_lease_of(struct cn_core *core, struct cn_chain *chain,
@@ -37,8 +39,9 @@ struct cn_claim_lease *cn_claim_lease_of(struct cn_core *core, struct cn_chain *
     lease->key = slice_of(memcpy(lease + 1, key.data, key.length), key.length);
     lease->owner = claim->owner;
     lease->ttl_us = (uint64_t)claim->ttl_ms * 1000;
-    lease->next = map_put(&chain->claim_leases.by_hash, hash_of(bucket, key, claim->owner), lease);
-    core->claims_count++;
+    lease->next =
+        map_put(&CN_CLAIM_LEASES(chain)->by_hash, hash_of(bucket, key, claim->owner), lease);
+    CN_WRITERS(core)->claims_count++;
     /* In full: the former head may have renewed it in its last moment. */
     cn_claim_lease_set(chain, lease,
                        core->now_us + (PLANTED(R57_LEASE_NOT_ANEW) ? 0 : lease->ttl_us));
@@ -62,13 +65,13 @@ static void lease_free(struct cn_core *core, const struct cn_chain *chain,
     if (lease->conn != 0)
         cn_refuse(core, lease->conn, lease->request, err, err == ERR_WRONG_EPOCH ? chain : NULL,
                   NULL);
-    core->claims_count--;
+    CN_WRITERS(core)->claims_count--;
     mem_free(lease);
 }
 
 void cn_claim_lease_end(struct cn_core *core, struct cn_chain *chain, struct cn_claim_lease *lease)
 {
-    struct map *leases = &chain->claim_leases.by_hash;
+    struct map *leases = &CN_CLAIM_LEASES(chain)->by_hash;
     uint64_t hash = hash_of(lease->bucket, lease->key, lease->owner);
     struct cn_claim_lease *first = map_remove(leases, hash);
     struct cn_claim_lease **link = &first;
@@ -83,7 +86,7 @@ void cn_claim_lease_end(struct cn_core *core, struct cn_chain *chain, struct cn_
 size_t cn_claim_leases_due(const struct cn_core *core, struct cn_chain *chain,
                            struct cn_claim_lease **ret_leases, size_t count_max)
 {
-    struct cn_claim_leases *leases = &chain->claim_leases;
+    struct cn_claim_leases *leases = CN_CLAIM_LEASES(chain);
     if (core->now_us < leases->due_us)
         return 0;
     leases->due_us = UINT64_MAX;
@@ -104,13 +107,13 @@ void cn_claim_leases_drop(struct cn_core *core, struct cn_chain *chain)
 {
     size_t cursor = 0;
     struct cn_claim_lease *at;
-    while ((at = map_next(&chain->claim_leases.by_hash, &cursor, NULL)) != NULL) {
+    while ((at = map_next(&CN_CLAIM_LEASES(chain)->by_hash, &cursor, NULL)) != NULL) {
         while (at != NULL) {
             struct cn_claim_lease *next = at->next;
             lease_free(core, chain, at, ERR_WRONG_EPOCH);
             at = next;
         }
     }
-    map_release(&chain->claim_leases.by_hash);
-    chain->claim_leases = (struct cn_claim_leases){0};
+    map_release(&CN_CLAIM_LEASES(chain)->by_hash);
+    *CN_CLAIM_LEASES(chain) = (struct cn_claim_leases){0};
 }

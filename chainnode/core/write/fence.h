@@ -3,7 +3,7 @@
 #ifndef CATENA_CHAINNODE_CORE_FENCE_H
 #define CATENA_CHAINNODE_CORE_FENCE_H
 
-#include "chainnode/core/types/cn_internal.h"
+#include "chainnode/core/objects/structs.h"
 
 /* The outcome of an update as far as its token decides: ERR_OK, also if it has none, or ERR_FENCED.
  * Anything else: the disk has failed. */

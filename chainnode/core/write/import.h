@@ -2,7 +2,7 @@
 #ifndef CATENA_CHAINNODE_CORE_WRITE_IMPORT_H
 #define CATENA_CHAINNODE_CORE_WRITE_IMPORT_H
 
-#include "chainnode/core/types/cn_internal.h"
+#include "chainnode/core/objects/structs.h"
 
 /* Turns the admission into an import. It borrows `source_id`, which is not empty. */
 void cn_import_begin(struct cn_admission *admission, struct slice source_id, uint64_t mtime_ms,

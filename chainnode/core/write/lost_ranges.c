@@ -12,6 +12,7 @@
 #include "chainnode/core/format/rows_version.h"
 #include "chainnode/core/integrity/record_links.h"
 #include "chainnode/core/repair/record_repair.h"
+#include "chainnode/core/repair/structs.h"
 #include "chainnode/core/replica/refuse.h"
 #include "chainnode/core/replica/rotten.h"
 #include "chainnode/core/state/effects.h"
@@ -76,7 +77,7 @@ static void declare(struct cn_core *core, struct cn_chain *chain)
     loss->log = lost->log;
     lost->log = (struct cn_gap_log){0};
     order(core, chain, &losses, &lost->deficit, NULL);
-    chain->loss_work.due_us = 0;
+    CN_LOSS_WORK(chain)->due_us = 0;
 }
 
 /* ---- filling ---- */
@@ -135,12 +136,12 @@ static void fill(struct cn_core *core, struct cn_chain *chain, struct cn_offers 
     }
     if (records->count > 0) {
         order(core, chain, &losses, &nothing, records);
-        core->repair.records_repaired += records->count;
+        CN_REPAIR(core)->records_repaired += records->count;
         text_format(text, sizeof text, "%zu lost records are restored from other nodes",
                     records->count);
         cn_alarm(core, chain, "REPAIRED", text);
-        chain->loss_work.next = UINT32_MAX;
-        chain->loss_work.due_us = 0;
+        CN_LOSS_WORK(chain)->next = UINT32_MAX;
+        CN_LOSS_WORK(chain)->due_us = 0;
     }
     cn_losses_release(&losses);
     kv_batch_free(records);
@@ -200,7 +201,7 @@ static bool mend(struct cn_core *core, unsigned family, const struct kv_scan *re
 /* Goes on with the scan. ERR_BUSY: the family has more records. */
 static enum err find_mends(struct cn_core *core, struct cn_chain *chain, struct kv_batch *mends)
 {
-    struct cn_loss_work *work = &chain->loss_work;
+    struct cn_loss_work *work = CN_LOSS_WORK(chain);
     struct cn_key first = cn_key_chain(chain->id);
     struct cn_key end = cn_key_chain(chain->id + 1);
     struct buf *from = work->cursor != NULL ? work->cursor : buf_copy(cn_key_slice(&first));
@@ -222,14 +223,14 @@ static enum err find_mends(struct cn_core *core, struct cn_chain *chain, struct 
 
 void cn_lost_ranges_end_epoch(struct cn_chain *chain)
 {
-    buf_unref(chain->loss_work.cursor);
-    map_release(&chain->loss_work.needed);
-    chain->loss_work = (struct cn_loss_work){0};
+    buf_unref(CN_LOSS_WORK(chain)->cursor);
+    map_release(&CN_LOSS_WORK(chain)->needed);
+    *CN_LOSS_WORK(chain) = (struct cn_loss_work){0};
 }
 
 static void continue_giving_up(struct cn_core *core, struct cn_chain *chain)
 {
-    struct cn_loss_work *work = &chain->loss_work;
+    struct cn_loss_work *work = CN_LOSS_WORK(chain);
     struct kv_batch *mends = kv_batch_new();
     enum err err = find_mends(core, chain, mends);
     bool is_done = err == ERR_OK && work->family == CN_FAMILY_MULTI;
@@ -285,10 +286,10 @@ void cn_recv_give_up(struct cn_core *core, const struct cn_event *event)
         cn_reply(core, event->conn, WIRE_RESCUED)->u.rescued.request = ask->request;
         return;
     }
-    if (text == NULL && !chain->loss_work.is_giving_up) {
-        chain->loss_work.is_giving_up = true;
-        chain->loss_work.family = CN_FAMILY_OBJECTS;
-        core->repair.losses_due_us = core->now_us;
+    if (text == NULL && !CN_LOSS_WORK(chain)->is_giving_up) {
+        CN_LOSS_WORK(chain)->is_giving_up = true;
+        CN_LOSS_WORK(chain)->family = CN_FAMILY_OBJECTS;
+        CN_DAMAGE(core)->losses_due_us = core->now_us;
     }
     cn_refuse(core, event->conn, ask->request, err, NULL,
               text != NULL ? text
@@ -333,7 +334,7 @@ static uint64_t step_chain(struct cn_core *core, struct cn_chain *chain)
     uint32_t index;
     struct cn_offers *offers = cn_record_repair_fill(core, chain, &index);
     bool declares = wants_to_declare(core, chain);
-    if (offers == NULL && !declares && !chain->loss_work.is_giving_up)
+    if (offers == NULL && !declares && !CN_LOSS_WORK(chain)->is_giving_up)
         return UINT64_MAX;
     if (!cn_losses_are_settled(chain) || !cn_may_admit_own(chain) ||
         (declares ? chain->row.joiner.node != 0 : chain->proof.is_lossy))
@@ -349,18 +350,18 @@ static uint64_t step_chain(struct cn_core *core, struct cn_chain *chain)
 
 void cn_lost_ranges_step(struct cn_core *core)
 {
-    if (core->repair.losses_due_us > core->now_us)
+    if (CN_DAMAGE(core)->losses_due_us > core->now_us)
         return;
-    core->repair.losses_due_us = UINT64_MAX;
+    CN_DAMAGE(core)->losses_due_us = UINT64_MAX;
     LIST_FOREACH (link, &core->active) {
         struct cn_chain *chain = CONTAINER_OF(link, struct cn_chain, active);
         uint64_t due_us = cn_is_head(chain) ? step_chain(core, chain) : UINT64_MAX;
-        if (due_us < core->repair.losses_due_us)
-            core->repair.losses_due_us = due_us;
+        if (due_us < CN_DAMAGE(core)->losses_due_us)
+            CN_DAMAGE(core)->losses_due_us = due_us;
     }
 }
 
 uint64_t cn_lost_ranges_due_us(const struct cn_core *core)
 {
-    return core->repair.losses_due_us;
+    return CN_DAMAGE(core)->losses_due_us;
 }

@@ -5,6 +5,7 @@
 #include "chainnode/core/chunks/upload_owner.h"
 #include "chainnode/core/format/rows_multi.h"
 #include "chainnode/core/objects/multipart.h"
+#include "chainnode/core/objects/structs.h"
 #include "chainnode/core/state/effects.h"
 #include "chainnode/core/state/losses.h"
 #include "chainnode/core/state/state.h"

@@ -14,6 +14,7 @@
 #include "chainnode/core/state/entry.h"
 #include "chainnode/core/state/intents.h"
 #include "chainnode/core/state/state.h"
+#include "chainnode/core/write/structs.h"
 #include "wire/admin.h"
 
 enum { TEXT_BYTES = 256, WAITS_MAX = 256, USAGE_WAIT_US = 2000000, PARTS_SAMPLED = 256 };
@@ -21,7 +22,7 @@ enum { QUOTA_SILENT_BEATS = 2 };
 
 bool cn_quota_concerns(const struct cn_core *core, uint64_t bucket)
 {
-    return core->quotas.buckets.count > 0 && map_get(&core->quotas.buckets, bucket) != NULL;
+    return CN_QUOTAS(core)->buckets.count > 0 && map_get(&CN_QUOTAS(core)->buckets, bucket) != NULL;
 }
 
 /* 0 if the chain knows exactly what it has of its own keys. */
@@ -30,7 +31,7 @@ static uint8_t usage_flags(const struct cn_chain *chain)
     bool is_empty = chain->content.sum.rows == 0 && !chain->content.is_relative;
     if (is_empty || cn_tally_of_own(chain) != NULL)
         return 0;
-    if (chain->counts.id == 0)
+    if (CN_COUNTS(chain)->id == 0)
         return WIRE_USAGE_UNCOUNTED;
     return chain->row.splits > chain->pruned ? WIRE_USAGE_FOREIGN : 0;
 }
@@ -56,7 +57,7 @@ static bool read_usage(const struct cn_core *core, const struct cn_chain *chain,
     struct cn_count_row row = {0};
     struct cn_count_row versions = {0};
     struct cn_count_row kept = {0};
-    if (chain->counts.id != 0 &&
+    if (CN_COUNTS(chain)->id != 0 &&
         (cn_counts_newest(core, chain, bucket, &row) != ERR_OK ||
          cn_counts_newest(core, chain, bucket | CN_SHADOW_BIT, &versions) != ERR_OK ||
          cn_counts_newest(core, chain, cn_kept_bucket(bucket), &kept) != ERR_OK))
@@ -103,7 +104,7 @@ static struct cn_amount growth(struct cn_core *core, struct cn_quota *quota,
                                const struct cn_chain *chain)
 {
     const struct cn_usage *usage = cn_usage_of(core, quota, chain);
-    bool is_answered = usage->told_beat != 0 && usage->told_beat <= core->quotas.replied;
+    bool is_answered = usage->told_beat != 0 && usage->told_beat <= CN_QUOTAS(core)->replied;
     const struct cn_amount *counted = is_answered ? &usage->told : &usage->counted;
     struct cn_amount more = {.objects = usage->now.objects - counted->objects,
                              .bytes = usage->now.bytes - counted->bytes};
@@ -126,7 +127,7 @@ static struct cn_amount growth(struct cn_core *core, struct cn_quota *quota,
 
 static bool wait_for_news(struct cn_core *core, const struct cn_admission *admission)
 {
-    struct cn_quotas *quotas = &core->quotas;
+    struct cn_quotas *quotas = CN_QUOTAS(core);
     if (quotas->is_answer_due || admission->message == NULL || quotas->waits_count == WAITS_MAX)
         return false;
     struct cn_quota_wait *wait = mem_calloc(1, sizeof *wait);
@@ -313,8 +314,8 @@ static const char *check_room(struct cn_core *core, const struct cn_quota *quota
 
 static bool is_cut_off(const struct cn_core *core)
 {
-    return core->beat > core->quotas.replied && core->chain_count > 0 &&
-           core->now_us - core->quotas.replied_us >
+    return core->beat > CN_QUOTAS(core)->replied && core->chain_count > 0 &&
+           core->now_us - CN_QUOTAS(core)->replied_us >
                QUOTA_SILENT_BEATS * core->options.heartbeat_us &&
            !PLANTED(R51_CUT_OFF_TAKES_ALL);
 }
@@ -340,8 +341,9 @@ bool cn_quota_admits(struct cn_core *core, const struct cn_chain *chain,
                      struct cn_admission *admission, const struct cn_object_state *newest)
 {
     struct cn_update *update = &admission->update;
-    struct cn_quota *quota =
-        core->quotas.buckets.count == 0 ? NULL : map_get(&core->quotas.buckets, update->bucket);
+    struct cn_quota *quota = CN_QUOTAS(core)->buckets.count == 0
+                                 ? NULL
+                                 : map_get(&CN_QUOTAS(core)->buckets, update->bucket);
     if (quota == NULL || admission->has_no_effect)
         return true;
     struct cn_object_state found = {0};
@@ -403,7 +405,7 @@ static uint32_t add_up(struct cn_core *core, const struct cn_chain *chain,
 {
     uint32_t buckets = 0;
     for (uint32_t i = 0; i < count; i++) {
-        struct cn_quota *quota = map_get(&core->quotas.buckets, additions[i].bucket);
+        struct cn_quota *quota = map_get(&CN_QUOTAS(core)->buckets, additions[i].bucket);
         if (quota == NULL)
             continue;
         uint32_t at = 0;
@@ -438,7 +440,7 @@ bool cn_quota_admits_all(struct cn_core *core, const struct cn_chain *chain,
                          uint32_t count)
 {
     PRE(count <= BOUND_TRANSACTION_KEYS);
-    if (core->quotas.buckets.count == 0 || PLANTED(R51_QUOTA_IGNORED))
+    if (CN_QUOTAS(core)->buckets.count == 0 || PLANTED(R51_QUOTA_IGNORED))
         return true;
     struct total totals[BOUND_TRANSACTION_KEYS];
     uint32_t buckets = add_up(core, chain, additions, count, totals);

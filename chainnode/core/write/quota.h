@@ -2,7 +2,7 @@
 #ifndef CATENA_CHAINNODE_CORE_QUOTA_H
 #define CATENA_CHAINNODE_CORE_QUOTA_H
 
-#include "chainnode/core/types/cn_internal.h"
+#include "chainnode/core/objects/structs.h"
 
 bool cn_quota_concerns(const struct cn_core *core, uint64_t bucket);
 

@@ -1,12 +1,14 @@
 #include "chainnode/core/write/quota_again.h"
 
+#include "chainnode/core/write/structs.h"
+
 /* What was deleted before the update came is with the masters by then; and the longest wait. */
 enum { TOLD_WITHIN_US = 15000, MOST_US = 300000 };
 
 static void wait_free(struct cn_core *core, struct cn_quota_wait *wait)
 {
     list_remove(&wait->node);
-    core->quotas.waits_count--;
+    CN_QUOTAS(core)->waits_count--;
     wire_message_release(&wait->message);
     mem_free(wait);
 }
@@ -18,12 +20,12 @@ static bool is_over(struct cn_core *core, struct cn_quota_wait *wait)
         wait->beat = core->beat + 1;
         core->is_beat_wanted = true;
     }
-    return waited_us >= MOST_US || (wait->beat != 0 && core->quotas.replied >= wait->beat);
+    return waited_us >= MOST_US || (wait->beat != 0 && CN_QUOTAS(core)->replied >= wait->beat);
 }
 
 void cn_quota_waits_tick(struct cn_core *core, cn_client_receiver *receive)
 {
-    LIST_FOREACH_SAFE (node, &core->quotas.waits) {
+    LIST_FOREACH_SAFE (node, &CN_QUOTAS(core)->waits) {
         struct cn_quota_wait *wait = CONTAINER_OF(node, struct cn_quota_wait, node);
         if (!is_over(core, wait))
             continue;
@@ -31,9 +33,9 @@ void cn_quota_waits_tick(struct cn_core *core, cn_client_receiver *receive)
                                        .now_us = core->now_us,
                                        .conn = wait->conn,
                                        .message = &wait->message};
-        core->quotas.is_answer_due = true;
+        CN_QUOTAS(core)->is_answer_due = true;
         receive(core, &event);
-        core->quotas.is_answer_due = false;
+        CN_QUOTAS(core)->is_answer_due = false;
         wait_free(core, wait);
         if (core->is_dead)
             return;
@@ -43,7 +45,7 @@ void cn_quota_waits_tick(struct cn_core *core, cn_client_receiver *receive)
 uint64_t cn_quota_waits_due_us(const struct cn_core *core)
 {
     uint64_t due_us = UINT64_MAX;
-    LIST_FOREACH (node, &core->quotas.waits) {
+    LIST_FOREACH (node, &CN_QUOTAS(core)->waits) {
         const struct cn_quota_wait *wait = CONTAINER_OF(node, struct cn_quota_wait, node);
         uint64_t at_us = wait->since_us + (wait->beat == 0 ? TOLD_WITHIN_US : MOST_US);
         if (at_us < due_us)
@@ -54,7 +56,7 @@ uint64_t cn_quota_waits_due_us(const struct cn_core *core)
 
 void cn_quota_waits_forget_conn(struct cn_core *core, uint64_t conn)
 {
-    LIST_FOREACH_SAFE (node, &core->quotas.waits) {
+    LIST_FOREACH_SAFE (node, &CN_QUOTAS(core)->waits) {
         struct cn_quota_wait *wait = CONTAINER_OF(node, struct cn_quota_wait, node);
         if (wait->conn == conn)
             wait_free(core, wait);
@@ -63,6 +65,6 @@ void cn_quota_waits_forget_conn(struct cn_core *core, uint64_t conn)
 
 void cn_quota_waits_free(struct cn_core *core)
 {
-    LIST_FOREACH_SAFE (node, &core->quotas.waits)
+    LIST_FOREACH_SAFE (node, &CN_QUOTAS(core)->waits)
         wait_free(core, CONTAINER_OF(node, struct cn_quota_wait, node));
 }

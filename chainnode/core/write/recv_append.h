@@ -3,7 +3,7 @@
 #ifndef CATENA_CHAINNODE_CORE_RECV_APPEND_H
 #define CATENA_CHAINNODE_CORE_RECV_APPEND_H
 
-#include "chainnode/core/types/cn_internal.h"
+#include "chainnode/core/objects/structs.h"
 
 /* admission->update names the record, as a put names its value. ERR_OK: it names the object with
  * the record now, and *ret_manifest, the caller's, is its payload. */

@@ -4,6 +4,7 @@
 #include "chainnode/core/objects/object.h"
 #include "chainnode/core/objects/retention.h"
 #include "chainnode/core/objects/session.h"
+#include "chainnode/core/objects/structs.h"
 #include "chainnode/core/replica/refuse.h"
 #include "chainnode/core/state/effects.h"
 #include "chainnode/core/write/admission.h"

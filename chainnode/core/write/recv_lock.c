@@ -13,6 +13,7 @@
 #include "chainnode/core/write/claim_lease.h"
 #include "chainnode/core/write/fence.h"
 #include "chainnode/core/write/recv_delete.h"
+#include "chainnode/core/write/structs.h"
 
 enum { EXPIRED_AT_ONCE = 256 };
 
@@ -281,7 +282,8 @@ void cn_recv_lock(struct cn_core *core, const struct cn_event *event)
     if (request->step == WIRE_LOCK_CLAIM &&
         cn_bucket_state(core, request->bucket, request->map_version) == ERR_BUCKET_DELETING)
         cn_refuse(core, event->conn, request->request, ERR_BUCKET_DELETING, NULL, NULL);
-    else if (request->step == WIRE_LOCK_CLAIM && core->claims_count >= BOUND_NODE_CLAIMS)
+    else if (request->step == WIRE_LOCK_CLAIM &&
+             CN_WRITERS(core)->claims_count >= BOUND_NODE_CLAIMS)
         cn_refuse(core, event->conn, request->request, ERR_BUSY, NULL,
                   "too many locks are held or waited for in this node's chains");
     else if (is_for_all_chains(request))

@@ -3,7 +3,7 @@
 #ifndef CATENA_CHAINNODE_CORE_RECV_MULTIPART_H
 #define CATENA_CHAINNODE_CORE_RECV_MULTIPART_H
 
-#include "chainnode/core/types/cn_internal.h"
+#include "chainnode/core/objects/structs.h"
 
 enum err cn_decide_open(struct cn_core *core, const struct cn_chain *chain,
                         struct cn_admission *admission, const struct cn_object_state *newest);

@@ -21,6 +21,7 @@
 #include "chainnode/core/write/recv_version.h"
 #include "chainnode/core/write/restore.h"
 #include "chainnode/core/write/rewrap.h"
+#include "chainnode/core/write/structs.h"
 #include "wire/version_id.h"
 
 /* Chunks that the update consumes; no payload then. */
@@ -336,7 +337,7 @@ void cn_recv_put(struct cn_core *core, const struct cn_event *event)
         (put->step == WIRE_PUT_REWRAP && (!cn_admit_level(core, &admission, FEATURES_REWRAP) ||
                                           !cn_rewrap_admit(core, &admission, put->meta))) ||
         !cn_retention_admits(core, &admission, put->bypass, put) ||
-        (core->blocked_keys != NULL && !cn_step_keeps_value(put->step) &&
+        (CN_WRITERS(core)->blocked_keys != NULL && !cn_step_keeps_value(put->step) &&
          !cn_wraps_admit(core, &admission, put->meta)))
         return;
     bool is_inline = (put->step == WIRE_PUT_VALUE || is_append) && id128_is_none(put->upload);

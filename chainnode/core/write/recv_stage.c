@@ -7,6 +7,7 @@
 #include "chainnode/core/chunks/upload_state.h"
 #include "chainnode/core/format/rows_codec.h"
 #include "chainnode/core/objects/object.h"
+#include "chainnode/core/objects/structs.h"
 #include "chainnode/core/replica/refuse.h"
 #include "chainnode/core/state/effects.h"
 #include "chainnode/core/state/entry.h"

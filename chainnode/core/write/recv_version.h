@@ -2,7 +2,7 @@
 #ifndef CATENA_CHAINNODE_CORE_RECV_VERSION_H
 #define CATENA_CHAINNODE_CORE_RECV_VERSION_H
 
-#include "chainnode/core/types/cn_internal.h"
+#include "chainnode/core/objects/structs.h"
 
 /* Of enum wire_put_step: it changes what goes with a value, and makes no new version. */
 bool cn_step_keeps_value(unsigned step);

@@ -32,7 +32,7 @@ static bool is_damaged(const struct cn_chain *chain, const struct cn_object_stat
 {
     struct cn_references references = cn_references_of_value(value);
     struct cn_reference reference;
-    while (chain->bad.count > 0 && cn_references_next(&references, &reference))
+    while (CN_BAD_CHUNKS(chain)->count > 0 && cn_references_next(&references, &reference))
         if (cn_bad_place(chain, reference.upload, 0) !=
             cn_bad_place(chain, reference.upload, reference.count))
             return true;

@@ -3,7 +3,7 @@
 #ifndef CATENA_CHAINNODE_CORE_WRITE_RESTORE_H
 #define CATENA_CHAINNODE_CORE_WRITE_RESTORE_H
 
-#include "chainnode/core/types/cn_internal.h"
+#include "chainnode/core/objects/structs.h"
 
 /* Fills the body of the update. *ret_shown: what the entry points at, the caller's.
  * ERR_UNSUPPORTED: the client has to copy the object. That is also the outcome if the snapshot

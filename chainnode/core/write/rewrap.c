@@ -6,6 +6,7 @@
 #include "base/sealed_wraps.h"
 #include "chainnode/core/replica/refuse.h"
 #include "chainnode/core/state/effects.h"
+#include "chainnode/core/write/structs.h"
 
 static bool is_locked(const struct cn_object_state *version, uint64_t time_ms)
 {
@@ -42,12 +43,13 @@ static bool refuse_blocked(struct cn_core *core, const struct cn_admission *admi
 
 bool cn_wraps_admit(struct cn_core *core, const struct cn_admission *admission, struct slice meta)
 {
-    return !blocked_keys_cover(core->blocked_keys, meta) || refuse_blocked(core, admission);
+    return !blocked_keys_cover(CN_WRITERS(core)->blocked_keys, meta) ||
+           refuse_blocked(core, admission);
 }
 
 bool cn_rewrap_admit(struct cn_core *core, const struct cn_admission *admission, struct slice wrap)
 {
-    const struct blocked_keys *keys = core->blocked_keys;
+    const struct blocked_keys *keys = CN_WRITERS(core)->blocked_keys;
     for (uint32_t at = 0; keys != NULL && at < keys->length; at += BLOCKED_KEY_ID_BYTES)
         if (slice_starts_with(wrap, slice_of(keys->ids + at, BLOCKED_KEY_ID_BYTES)))
             return refuse_blocked(core, admission);

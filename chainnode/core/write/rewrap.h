@@ -3,7 +3,7 @@
 #ifndef CATENA_CHAINNODE_CORE_WRITE_REWRAP_H
 #define CATENA_CHAINNODE_CORE_WRITE_REWRAP_H
 
-#include "chainnode/core/types/cn_internal.h"
+#include "chainnode/core/objects/structs.h"
 
 /* The version's metadata with `wrap`: added if the version is locked at `time_ms`, and otherwise in
  * place of all its wraps. ERR_INVALID: it is not encrypted under a gateway's key. */

@@ -13,6 +13,7 @@
 #include "chainnode/core/types/spaces.h"
 #include "chainnode/core/write/admission.h"
 #include "chainnode/core/write/recv_lock.h"
+#include "chainnode/core/write/structs.h"
 
 enum {
     ROUND_ROWS = 4096, /* read in one round: 40,000 changes can go in a second */
@@ -201,7 +202,7 @@ static void sweep_chain(struct round *round)
     struct cn_chain *chain = round->chain;
     if (chain->sweep == NULL) {
         /* Locks once in each epoch; and again where it costs little, for a store may hide rows. */
-        bool has_locks = chain->sweep_us == 0 || chain->claim_leases.by_hash.count < LEASES_FEW;
+        bool has_locks = chain->sweep_us == 0 || CN_CLAIM_LEASES(chain)->by_hash.count < LEASES_FEW;
         chain->sweep = mem_calloc(1, sizeof *chain->sweep);
         chain->sweep->obeyed = core->map_version;
         chain->sweep->cursor =
@@ -214,7 +215,7 @@ static void sweep_chain(struct round *round)
     if (err != ERR_OK)
         cn_unreadable(core, chain, true, err);
     else if (chain->sweep->obeyed != 0)
-        chain->obedience.sweep = chain->sweep->obeyed;
+        CN_OBEDIENCE(chain)->sweep = chain->sweep->obeyed;
     mem_free(chain->sweep);
     chain->sweep = NULL;
     uint64_t pause_us = core->options.history_keep_ms * 1000 / 4;

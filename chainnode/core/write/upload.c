@@ -12,6 +12,7 @@
 #include "chainnode/core/state/map.h"
 #include "chainnode/core/state/state.h"
 #include "chainnode/core/write/admission.h"
+#include "chainnode/core/write/structs.h"
 
 /* ---- abandoned uploads ---- */
 
@@ -22,7 +23,7 @@ static uint64_t watch_hash(uint32_t chain, struct id128 id)
 
 static struct cn_upload_watch *find_watch(struct cn_core *core, uint32_t chain, struct id128 id)
 {
-    struct cn_upload_watch *at = map_get(&core->upload_watches, watch_hash(chain, id));
+    struct cn_upload_watch *at = map_get(&CN_WRITERS(core)->upload_watches, watch_hash(chain, id));
     while (at != NULL && (at->chain != chain || !id128_equal(at->upload, id)))
         at = at->next;
     return at;
@@ -30,14 +31,14 @@ static struct cn_upload_watch *find_watch(struct cn_core *core, uint32_t chain, 
 
 static struct cn_upload_watch *add_watch(struct cn_core *core, uint32_t chain, struct id128 id)
 {
-    if (core->upload_watches_count == CN_UPLOADS_WATCHED)
+    if (CN_WRITERS(core)->upload_watches_count == CN_UPLOADS_WATCHED)
         return NULL;
     struct cn_upload_watch *watch = mem_calloc(1, sizeof *watch);
     watch->chain = chain;
     watch->upload = id;
     watch->since_us = core->now_us;
-    watch->next = map_put(&core->upload_watches, watch_hash(chain, id), watch);
-    core->upload_watches_count++;
+    watch->next = map_put(&CN_WRITERS(core)->upload_watches, watch_hash(chain, id), watch);
+    CN_WRITERS(core)->upload_watches_count++;
     return watch;
 }
 
@@ -94,7 +95,7 @@ static void watch_row(struct cn_core *core, struct cn_chain *chain, struct slice
         watch->lsn = row->lsn;
         watch->since_us = core->now_us;
     }
-    watch->round = core->upload_round;
+    watch->round = CN_WRITERS(core)->upload_round;
     if (core->now_us - watch->since_us >= core->options.upload_idle_us)
         abort_upload(core, chain, row, id);
 }
@@ -124,21 +125,21 @@ static void sweep_watches(struct cn_core *core)
     size_t cursor = 0;
     struct cn_upload_watch *at;
     uint64_t hash;
-    while ((at = map_next(&core->upload_watches, &cursor, &hash)) != NULL) {
+    while ((at = map_next(&CN_WRITERS(core)->upload_watches, &cursor, &hash)) != NULL) {
         while (at != NULL) {
             struct cn_upload_watch *next = at->next;
-            if (at->round == core->upload_round) {
+            if (at->round == CN_WRITERS(core)->upload_round) {
                 at->next = map_get(&kept, hash);
                 (void)map_put(&kept, hash, at);
             } else {
                 mem_free(at);
-                core->upload_watches_count--;
+                CN_WRITERS(core)->upload_watches_count--;
             }
             at = next;
         }
     }
-    map_release(&core->upload_watches);
-    core->upload_watches = kept;
+    map_release(&CN_WRITERS(core)->upload_watches);
+    CN_WRITERS(core)->upload_watches = kept;
 }
 
 uint64_t cn_uploads_due_us(const struct cn_core *core)
@@ -153,7 +154,7 @@ void cn_uploads_tick(struct cn_core *core)
     if (core->now_us < core->next_uploads_us)
         return;
     core->next_uploads_us = core->now_us + core->options.upload_idle_us / 4 + 1;
-    core->upload_round++;
+    CN_WRITERS(core)->upload_round++;
     LIST_FOREACH (node, &core->active) {
         struct cn_chain *chain = CONTAINER_OF(node, struct cn_chain, active);
         if (!cn_is_head(chain) || chain->is_halted)
@@ -171,9 +172,9 @@ void cn_uploads_tick(struct cn_core *core)
 
 void cn_uploads_free(struct cn_core *core)
 {
-    core->upload_round++;
+    CN_WRITERS(core)->upload_round++;
     sweep_watches(core);
-    map_release(&core->upload_watches);
+    map_release(&CN_WRITERS(core)->upload_watches);
 }
 
 /* ---- uploads of buckets that are gone ---- */
@@ -219,7 +220,7 @@ enum err cn_multi_watch(struct cn_core *core, struct cn_chain *chain)
         }
         if (name.number == 0 && is_bucket_gone(core, name.bucket, &row)) {
             drop_upload(core, chain, &name);
-            obeyed = chain->obedience.uploads;
+            obeyed = CN_OBEDIENCE(chain)->uploads;
         }
         struct cn_key next = cn_key_part(chain->id, name.bucket, name.name, name.id,
                                          UINT32_MAX); /* over its parts */
@@ -227,6 +228,6 @@ enum err cn_multi_watch(struct cn_core *core, struct cn_chain *chain)
             next = cn_key_multi_name(chain->id, name.bucket + 1, slice_of(NULL, 0));
         kv_scan_seek(&rows, cn_key_slice(&next));
     }
-    chain->obedience.uploads = obeyed;
+    CN_OBEDIENCE(chain)->uploads = obeyed;
     return kv_scan_end(&rows);
 }
