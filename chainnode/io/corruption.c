@@ -2,7 +2,6 @@
 
 #include "base/contract.h"
 #include "chainnode/core/format/disk_chains.h"
-#include "chainnode/io/node.h"
 #include "chainnode/io/scrub_set_aside.h"
 
 static const char chunks_text[] = "chunks fail their checksum";

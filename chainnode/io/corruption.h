@@ -5,26 +5,7 @@
 #ifndef CATENA_CHAINNODE_IO_CORRUPTION_H
 #define CATENA_CHAINNODE_IO_CORRUPTION_H
 
-#include <pthread.h>
-#include <stdatomic.h>
-
-#include "wire/messages.h"
-
-struct node;
-struct verifier_done;
-
-enum { CORRUPTION_QUEUE = 64 };
-
-struct corrupt_read {
-    uint64_t conn;
-    struct wire_chunk_get get;
-};
-
-struct corruption {
-    pthread_mutex_t mutex;
-    struct corrupt_read reads[CORRUPTION_QUEUE]; /* guarded by the mutex */
-    atomic_uint count;
-};
+#include "chainnode/io/node.h"
 
 void corruption_init(struct corruption *corruption);
 /* From a reader's thread. False: the queue is full, and the reader answers the client itself. */

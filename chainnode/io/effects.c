@@ -203,3 +203,18 @@ void node_step(struct node *node, struct cn_event *event)
     cn_core_step(node->core, event, &node->effects);
     node_run_effects(node);
 }
+
+void node_refuse(struct node *node, uint64_t conn, uint64_t request, enum err err, const char *text)
+{
+    struct wire_message message = {.type = WIRE_REFUSED};
+    message.u.refused.request = request;
+    message.u.refused.err = err;
+    message.u.refused.text = slice_of_text(text);
+    (void)transport_send(node->transport, conn, &message);
+}
+
+void node_refuse_busy(struct node *node, uint64_t conn, const struct wire_message *request)
+{
+    node->counters.refused_busy++;
+    node_refuse(node, conn, wire_message_request(request), ERR_BUSY, READ_BUSY_TEXT);
+}

@@ -5,7 +5,6 @@
 #include <pthread.h>
 
 #include "base/daemon/admin_port.h"
-#include "chainnode/io/figures.h"
 #include "chainnode/io/node.h"
 
 enum { FIGURES_ROLES = CN_ROLE_JOINER + 1 };

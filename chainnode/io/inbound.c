@@ -56,16 +56,6 @@ static enum route route_of(const struct inbound *inbound, enum wire_type type)
     return ROUTE_REFUSE;
 }
 
-static void refuse(struct node *node, uint64_t conn, uint64_t request, enum err err,
-                   const char *text)
-{
-    struct wire_message message = {.type = WIRE_REFUSED};
-    message.u.refused.request = request;
-    message.u.refused.err = err;
-    message.u.refused.text = slice_of_text(text);
-    (void)transport_send(node->transport, conn, &message);
-}
-
 static bool submit_read(struct node *node, const struct inbound *inbound,
                         const struct wire_message *message)
 {
@@ -81,12 +71,6 @@ static bool submit_read(struct node *node, const struct inbound *inbound,
     if (gets_no_place)
         request.host_user = 0;
     return chunk_reader_submit(node->reader, inbound->conn, &request);
-}
-
-void node_refuse_busy(struct node *node, uint64_t conn, const struct wire_message *request)
-{
-    node->counters.refused_busy++;
-    refuse(node, conn, wire_message_request(request), ERR_BUSY, READ_BUSY_TEXT);
 }
 
 static struct slice name_of_bucket(const void *core, uint64_t bucket)
@@ -160,8 +144,8 @@ static void on_accepted_message(struct node *node, const struct inbound *inbound
         node->counters.refused_types++;
         log_warning("message_refused", "type=%s role=%d id=%u", wire_type_name(message->type),
                     (int)inbound->role, inbound->id);
-        refuse(node, inbound->conn, wire_message_request(message), ERR_PROTOCOL,
-               "a storage node does not accept this message from this kind of peer");
+        node_refuse(node, inbound->conn, wire_message_request(message), ERR_PROTOCOL,
+                    "a storage node does not accept this message from this kind of peer");
         return;
     }
 }
@@ -180,7 +164,7 @@ static void on_accepted(struct node *node, const struct transport_event *event)
     const struct wire_hello *hello = &event->message.u.hello;
     if (!hello_is_acceptable(node, hello)) {
         node->counters.refused_types++;
-        refuse(node, event->conn, 0, ERR_PROTOCOL, "the hello is not acceptable");
+        node_refuse(node, event->conn, 0, ERR_PROTOCOL, "the hello is not acceptable");
         transport_close(node->transport, event->conn);
         return;
     }

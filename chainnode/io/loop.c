@@ -5,6 +5,7 @@
 #include "base/store/space/kv_space.h"
 #include "base/system/clock.h"
 #include "chainnode/io/corrupt_restart.h"
+#include "chainnode/io/corruption.h"
 #include "chainnode/io/figures.h"
 #include "chainnode/io/node.h"
 #include "chainnode/io/rebuild.h"

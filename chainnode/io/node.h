@@ -6,6 +6,7 @@
 #ifndef CATENA_CHAINNODE_IO_NODE_H
 #define CATENA_CHAINNODE_IO_NODE_H
 
+#include <pthread.h>
 #include <stdatomic.h>
 #include <stdbool.h>
 #include <stdint.h>
@@ -17,7 +18,6 @@
 #include "chainnode/io/chunk_reader.h"
 #include "chainnode/io/coding/mailbox.h"
 #include "chainnode/io/coding/work_pool.h"
-#include "chainnode/io/corruption.h"
 #include "chainnode/io/get_queue.h"
 #include "chainnode/io/load/cpu_wait.h"
 #include "chainnode/io/load/peers.h"
@@ -59,6 +59,20 @@ struct node_counters {
     uint64_t copied_out_bytes;
     uint64_t sums_compared; /* chains that were read whole */
     uint64_t sums_wrong;
+};
+
+enum { CORRUPTION_QUEUE = 64 };
+
+struct corrupt_read {
+    uint64_t conn;
+    struct wire_chunk_get get;
+};
+
+/* What the readers have found, on its way to the core (corruption.h). */
+struct corruption {
+    pthread_mutex_t mutex;
+    struct corrupt_read reads[CORRUPTION_QUEUE]; /* guarded by the mutex */
+    atomic_uint count;
 };
 
 /* All but what is atomic belongs to whoever has the turn. */
@@ -141,11 +155,14 @@ void node_resume_gets(struct node *node);
 /* effects.c */
 void node_run_effects(struct node *node);
 void node_halt(struct node *node, enum err err, const char *text);
+/* Answers a request with REFUSED. */
+void node_refuse(struct node *node, uint64_t conn, uint64_t request, enum err err,
+                 const char *text);
+/* For a read that there is no room or time for: the client tries again. */
+void node_refuse_busy(struct node *node, uint64_t conn, const struct wire_message *request);
 
 /* inbound.c: one transport event. Releases its message. */
 void node_on_event(struct node *node, struct transport_event *event);
-/* For a read that there is no room or time for: the client tries again. */
-void node_refuse_busy(struct node *node, uint64_t conn, const struct wire_message *request);
 void node_inbound_release(struct node *node);
 
 /* loop.c: until asked to stop or halted. */

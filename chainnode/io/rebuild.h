@@ -15,15 +15,8 @@
 #include <stdint.h>
 
 #include "base/err.h"
-#include "base/store/recover/kv_losses.h"
 #include "base/uuid.h"
-
-enum { REBUILD_CHAINS_MAX = 64 };
-
-struct rebuild_chain {
-    uint32_t chain;
-    bool is_kept; /* the replica stays complete but for its gaps; false: it needs a resync */
-};
+#include "chainnode/io/recovery/types.h"
 
 /* At the next start the store is rewritten, and these chains may lose their corrupt records.
  * Without any, the attempt finds out which chains have some. */
@@ -43,16 +36,6 @@ struct rebuild_options {
     uint64_t cache_bytes;
     uint64_t write_buffer_bytes;
     enum rebuild_cause cause;
-};
-
-struct rebuild_result {
-    bool is_done; /* the store is a new one */
-    bool has_failed;
-    bool lacked_space;                   /* that is why it failed */
-    uint32_t unread[REBUILD_CHAINS_MAX]; /* not in the order, and damaged too: it failed for them */
-    uint32_t unread_count;
-    uint32_t incomplete_count;         /* replicas that may lack acknowledged writes */
-    char damage[KV_LOSSES_TEXT_BYTES]; /* the first that was found, or empty */
 };
 
 /* Before the store is opened. If an order or a probe fails, the node goes on with the old store;

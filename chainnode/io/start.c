@@ -24,6 +24,7 @@
 #include "base/text.h"
 #include "chainnode/io/coding/callbacks.h"
 #include "chainnode/io/corrupt_restart.h"
+#include "chainnode/io/corruption.h"
 #include "chainnode/io/families.h"
 #include "chainnode/io/figures.h"
 #include "chainnode/io/keeper.h"

@@ -16,39 +16,9 @@
 #ifndef CATENA_CHAINNODE_IO_VERIFIER_H
 #define CATENA_CHAINNODE_IO_VERIFIER_H
 
-#include "chainnode/core/integrity/verify.h"
-#include "chainnode/io/coding/scrub_fragments.h"
-#include "chainnode/io/scrub.h"
+#include "chainnode/io/verifier/types.h"
 
-struct kv_store;
 struct verifier;
-
-struct verifier_options {
-    struct uuid cluster;
-    const char *directory; /* of the node */
-    bool has_new_tables;   /* the store was written anew (rebuild.h) */
-    struct scrub_options scrub;
-    /* A pass begins with its self-check (kv_check.h) and the small files, unless this is NULL. */
-    struct kv_store *store;
-    /* A pass ends with the fragments, unless this is all zero. */
-    struct fragment_findings fragments;
-    bool has_lost_values; /* files of the value log are missing: their fragments are looked for */
-    /* A consistent view of all families, perhaps without the values of chunks; NULL: not now. */
-    void *(*open)(void *context, bool has_values, struct kv *ret_kv);
-    void (*close)(void *context, void *view);
-    /* Before each walk: a cached block would hide that it is corrupt on the disk. May be NULL. */
-    void (*drop_cache)(void *context);
-    /* As value_sweep_new, kv_store_view_skip and kv_store_bytes. All three may be NULL: a pass then
-     * reads every value through its record. */
-    struct value_sweep *(*sweep)(void *context, const struct value_sweep_state *state);
-    void (*skip_swept)(void *view, struct value_sweep *sweep, bool reads_all);
-    uint64_t (*stored_bytes)(void *context);
-    /* Bytes that clients have written and read since the start. */
-    uint64_t (*users_bytes)(void *context);
-    /* Something can be taken. */
-    void (*wake)(void *context);
-    void *context;
-};
 
 struct verifier *verifier_new(const struct verifier_options *options);
 /* Joins; what is under way is dropped. NULL is allowed. */
@@ -60,13 +30,6 @@ void verifier_submit(struct verifier *verifier, uint64_t token, uint32_t chain, 
 /* So many batches were stored since the start. */
 void verifier_stored(struct verifier *verifier, uint64_t batches);
 
-struct verifier_done {
-    uint64_t token; /* 0: the scrub's */
-    uint32_t chain;
-    enum err err;
-    const struct cn_verified *verified; /* NULL after an error */
-    struct cn_verifier *owner;          /* of that */
-};
 /* The oldest result that was not taken. False: there is none. Release it. */
 bool verifier_take(struct verifier *verifier, struct verifier_done *ret_done);
 void verifier_done_release(struct verifier_done *done);

@@ -4,7 +4,7 @@
 #include "base/daemon/log.h"
 #include "base/system/clock.h"
 #include "base/text.h"
-#include "config_master/io/figures.h"
+#include "config_master/io/figures_status.h"
 #include "config_master/io/master.h"
 
 enum { PROBE_MS = 500, LOOK_ELSEWHERE_US = 700000 };

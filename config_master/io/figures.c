@@ -9,6 +9,7 @@
 #include "config_master/core/snapshots/scheduler.h"
 #include "config_master/core/state/cm_state.h"
 #include "config_master/io/figures_internal.h"
+#include "config_master/io/figures_status.h"
 
 enum { PERIOD_US = 1000000, STATUS_PERIOD_US = 5000000, CHAINS_PER_BATCH = 2048 };
 /* R162: a new leader exports nothing about the cluster for up to this long while nodes are suspect.
@@ -148,43 +149,6 @@ static void ask_status(struct figures *figures)
     struct server_event event = {
         .kind = SERVER_EVENT_RECEIVE, .conn = FIGURES_CONN, .message = &message};
     master_step(master, &event);
-}
-
-void master_figures_told(struct figures *figures, const struct wire_message *message)
-{
-    if (message->type != WIRE_ADMIN_REPLY)
-        return;
-    const struct wire_admin_reply *reply = &message->u.admin_reply;
-    if (reply->leader != figures->master->settings->own.id) {
-        figures->status_due_us = 0; /* elected, and does not lead yet */
-        return;
-    }
-    struct figures_status *status = &figures->next.status;
-    *status = (struct figures_status){
-        .has_alarms = reply->text.length > 0,
-        .has_notices = reply->notices.length > 0,
-        .layout = reply->layout,
-        .write_floor = reply->write_floor,
-        .moves = reply->moves.under_way + reply->moves.left,
-        .moves_left_bytes = reply->moves.bytes_left,
-        .old_copies = reply->moves.old_copies,
-        .features = reply->features,
-        .time_ms = reply->time_ms,
-        .quotas = reply->quotas_set,
-        .quotas_reached = reply->quotas_reached,
-        .is_stopped = reply->stop != WIRE_STOP_NONE,
-    };
-    status->layout.exposures = (struct slice){0};
-    if (reply->single_count > 0)
-        status->single = reply->single[0];
-    if (reply->coding_count > 0) {
-        status->coding = reply->coding[0];
-        status->coding.groups = NULL;
-        status->coding.groups_count = 0;
-    }
-    for (uint32_t i = 0; i < reply->scrubs_count; i++)
-        status->damaged += reply->scrubs[i].damaged;
-    figures->next.has_status = true;
 }
 
 /* ---- this master ---- */

@@ -16,11 +16,6 @@
 
 struct master;
 struct figures;
-struct wire_message;
-
-/* The connection under which the loop itself asks the server; the transport gives no such number.
- */
-#define FIGURES_CONN UINT64_MAX
 
 /* Opens the port, if one is wanted, before anything else is there: a master that starts says so. */
 enum err master_figures_open(struct master *master, char *ret_text, size_t text_size);
@@ -28,8 +23,6 @@ enum err master_figures_open(struct master *master, char *ret_text, size_t text_
 void master_figures_begin(struct figures *figures);
 /* Once in each batch of the loop. */
 void master_figures_look(struct figures *figures);
-/* What the server has sent to FIGURES_CONN. */
-void master_figures_told(struct figures *figures, const struct wire_message *message);
 /* When the loop has to come by again. */
 uint64_t master_figures_due_us(const struct figures *figures);
 /* Before the parts of the master go. NULL is allowed here and above: a master without the port. */

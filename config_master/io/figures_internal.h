@@ -6,7 +6,6 @@
 
 #include "base/daemon/admin_port.h"
 #include "config_master/core/status/jobs.h"
-#include "config_master/io/figures.h"
 #include "config_master/io/master.h"
 
 /* A node, as the replicated state has it. */

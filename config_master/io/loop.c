@@ -4,6 +4,7 @@
 #include "config_master/core/state/cm_state.h"
 #include "config_master/io/figures.h"
 #include "config_master/io/master.h"
+#include "config_master/io/scrub.h"
 
 enum { EVENTS_MAX = 256, DONE_MAX = 64 };
 

@@ -14,7 +14,6 @@
 #include "base/daemon/identity.h"
 #include "base/map.h"
 #include "base/store/store_writer.h"
-#include "config_master/io/scrub.h"
 #include "config_master/io/seen.h"
 #include "config_master/io/settings.h"
 #include "config_master/io/store_pair.h"
@@ -22,6 +21,21 @@
 #include "wire/transport/links.h"
 
 enum { MASTER_TAG_MASTERS = 1, MASTER_TAG_PROBES = 2 };
+
+/* See scrub.h. */
+struct master_scrub {
+    /* From the loop to the writer. */
+    atomic_bool is_asked;
+    atomic_uint order;
+    /* From the writer to the loop: the order above the low 8 bits, which are WIRE_STORE_*. */
+    _Atomic uint64_t result;
+    /* The loop's. */
+    uint64_t asked_us; /* 0: never */
+    uint64_t reported;
+    /* The writer's. */
+    uint32_t repairs;     /* of the store, as last seen */
+    uint64_t repaired_us; /* 0: never */
+};
 
 struct master {
     const struct master_settings *settings;

@@ -21,6 +21,7 @@
 #include "config_master/io/master.h"
 #include "config_master/io/rebuild.h"
 #include "config_master/io/restore.h"
+#include "config_master/io/scrub.h"
 #include "wire/transport/address.h"
 #include "wire/transport/thread_room.h"
 

@@ -117,16 +117,13 @@ struct server {
     uint32_t queue_capacity;
 };
 
-/* server.c */
+/* effects.c */
 struct server_effect *server_emit(struct server *server, enum server_effect_kind kind);
 void server_halt(struct server *server, const char *text);
 
-/* route.c: steps of the cores; their effects are queued, then routed in order. */
+/* cores.c: steps of the cores; their effects are queued. */
 void server_step_raft(struct server *server, struct raft_event *event);
 void server_step_cm(struct server *server, struct cm_event *event);
-void server_route(struct server *server);
-/* After routing: the log of before this term may have been applied. */
-void server_lead_with_state(struct server *server);
 /* Proposes command + body under a request id. */
 void server_propose(struct server *server, uint64_t id, enum server_command command,
                     struct slice body);
@@ -163,10 +160,12 @@ struct buf *server_snapshot_wrap(const struct server *server, const struct buf *
 /* Takes the identities out; a view of the rest, NULL when malformed. */
 struct buf *server_snapshot_unwrap(struct server *server, struct buf *data);
 
-/* masters.c */
+/* peers.c */
 /* NULL: never heard of. */
 struct server_peer *server_peer_find(struct server *server, uint32_t id);
 struct server_peer *server_peer_of_conn(struct server *server, uint64_t conn);
+
+/* masters.c */
 void server_master_connected(struct server *server, uint64_t conn, const struct wire_hello *hello);
 bool server_master_disconnected(struct server *server, uint64_t conn);
 /* hello NULL: the link is down. */
@@ -179,5 +178,10 @@ void server_change_masters(struct server *server, uint64_t id, uint32_t target, 
                            struct slice address);
 /* Tells CONFIGURATION and the cluster core's MASTERS when they changed; always with `always`. */
 void server_masters_update(struct server *server, bool always);
+
+/* route.c: the queued effects are routed in order. */
+void server_route(struct server *server);
+/* After routing: the log of before this term may have been applied. */
+void server_lead_with_state(struct server *server);
 
 #endif

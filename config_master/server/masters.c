@@ -3,22 +3,6 @@
 #include "config_master/core/state/cm_state.h"
 #include "config_master/server/internal.h"
 
-struct server_peer *server_peer_find(struct server *server, uint32_t id)
-{
-    for (uint32_t i = 0; i < SERVER_PEERS_MAX; i++)
-        if (server->peers[i].id == id && id != 0)
-            return &server->peers[i];
-    return NULL;
-}
-
-struct server_peer *server_peer_of_conn(struct server *server, uint64_t conn)
-{
-    for (uint32_t i = 0; i < SERVER_PEERS_MAX; i++)
-        if (server->peers[i].id != 0 && server->peers[i].conn == conn)
-            return &server->peers[i];
-    return NULL;
-}
-
 static bool is_connected_rightly(const struct server *server, const struct server_peer *peer)
 {
     return peer != NULL && peer->conn != 0 &&

@@ -5,7 +5,8 @@
 # A floor whose name ends in / is that subfolder: its files are named without it, and * stands for all of them.
 set -u
 . tests/style/sources.sh
-[ $# -gt 0 ] || set -- base/store chainnode/core chainnode/salvage client/core client/io config_master/core tools/catena tools/chaos tools/gateway tools/mount tools/catena/salvage
+[ $# -gt 0 ] || set -- base/store chainnode/core chainnode/io chainnode/salvage client/core client/io config_master/core \
+    config_master/io config_master/server tools/catena tools/chaos tools/gateway tools/mount tools/catena/salvage wire/transport
 floors_only=tools/chaos # its tables of workloads and faults are in a circle with their entries
 bad=0
 for directory in "$@"; do

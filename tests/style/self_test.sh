@@ -85,7 +85,9 @@ circle() {
 }
 circle 'return a; /* high(a) */' high low || { echo "circles.sh refuses files in order" && bad=1; }
 ! circle 'return a > 9 ? a : high(a + 1);' 'high, low' '' || { echo "circles.sh does not notice a circle" && bad=1; }
-! circle 'return a > 9 ? a : high(a + 1);' '' '' tools/gateway || { echo "circles.sh does not notice a circle in tools/gateway" && bad=1; }
+for directory in tools/gateway chainnode/io config_master/io config_master/server wire/transport; do
+    ! circle 'return a > 9 ? a : high(a + 1);' 'high, low' '' $directory || { echo "circles.sh does not notice a circle in $directory" && bad=1; }
+done
 ! circle 'return a;' low high || { echo "circles.sh does not notice a call upwards" && bad=1; }
 ! circle 'return a;' high '' || { echo "circles.sh does not notice a file without a floor" && bad=1; }
 ! circle 'return a;' high 'low, gone' || { echo "circles.sh does not notice a file that is gone" && bad=1; }

@@ -1,5 +1,4 @@
 #include "base/contract.h"
-#include "base/system/clock.h"
 #include "base/text.h"
 #include "wire/transport/forks.h"
 #include "wire/transport/internal.h"
@@ -8,8 +7,6 @@
  * a thread. So the thread that was woken goes on with the next ones, but not for long: others want
  * conn.lock. AT_ONCE_BYTES_MAX covers the largest fragment of a coded chunk, with its header. */
 enum { AT_ONCE_BYTES_MAX = 528 << 10, LARGE_ROUNDS = 3 };
-
-static void on_sent(void *argument);
 
 /* ---- references ---- */
 
@@ -35,102 +32,64 @@ void conn_unref(struct conn *conn)
     mem_free(conn);
 }
 
-/* ---- start ---- */
+/* ---- asking for bytes; receive.c takes them ---- */
 
-/* Under transport.lock. Beyond connections_max a quarter more are accepted: for nodes and masters,
- * whom clients must not shut out, and to tell the others why they are refused. */
-static bool has_place(struct transport *transport, struct conn *conn)
+void conn_receive(struct conn *conn)
 {
-    if (conn->is_dialed)
-        return true;
-    conn->is_surplus = conn->has_no_files || transport->accepted >= transport->connections_max;
-    if (!conn->is_surplus) {
-        transport->accepted++;
-        return true;
-    }
-    if (transport->surplus >= SURPLUS_MIN + transport->connections_max / 4) {
-        transport->troubles.no_place++;
-        return false;
-    }
-    transport->surplus++;
-    return true;
-}
-
-static bool enter_map(struct transport *transport, struct conn *conn)
-{
-    pthread_mutex_lock(&transport->lock);
-    bool may_start = !transport->is_closing && has_place(transport, conn);
-    if (may_start) {
-        conn->id = transport->next_id++;
-        (void)map_put(&transport->conns, conn->id, conn);
-        conn->hears_first =
-            conn->is_surplus || (!conn->is_dialed && transport->clients_features > 0);
-    }
-    pthread_mutex_unlock(&transport->lock);
-    return may_start;
-}
-
-static void leave_map(struct transport *transport, struct conn *conn)
-{
-    (void)map_remove(&transport->conns, conn->id);
-    if (conn->is_surplus)
-        transport->surplus--;
-    else if (!conn->is_dialed)
-        transport->accepted--;
-}
-
-void conn_queue_hello(struct conn *conn)
-{
-    struct wire_message hello;
-    pthread_mutex_lock(&conn->transport->lock);
-    wire_message_copy(&conn->transport->hello, &hello);
-    pthread_mutex_unlock(&conn->transport->lock);
-    hello.u.hello.received_bytes = conn->receipts.told_bytes;
-    (void)conn_queue(conn, &hello);
-    wire_message_release(&hello);
-}
-
-bool conn_start(struct transport *transport, nng_stream *stream, const struct conn_start *how)
-{
-    struct conn *conn = mem_calloc(1, sizeof *conn);
-    atomic_init(&conn->references, 1u);
-    conn->transport = transport;
-    conn->stream = stream;
-    conn->is_dialed = how->is_dialed;
-    conn->has_no_files = how->has_no_files;
-    conn->tag = how->tag;
-    conn->patience = (struct patience){
-        .phase = PATIENCE_HELLO, .since_us = how->since_us, .limit_us = how->limit_us};
-    frame_reader_init(&conn->reader, HELLO_HEADER_BYTES_MAX, 0);
-    frame_writer_init(&conn->writer);
-    int failed = pthread_mutex_init(&conn->lock, NULL);
-    failed |= nng_aio_alloc(&conn->receiving, conn_on_received, conn);
-    failed |= nng_aio_alloc(&conn->sending, on_sent, conn);
-    failed |= nng_aio_alloc(&conn->sending_at_once, NULL, NULL);
+    struct frame_part parts[2];
+    nng_iov pieces[2];
+    unsigned count = 1;
+    if (conn->channel != NULL)
+        parts[0].data = channel_space(conn->channel, &parts[0].length);
+    else
+        count = frame_reader_space(&conn->reader, parts);
+    for (unsigned i = 0; i < count; i++)
+        pieces[i] = (nng_iov){.iov_buf = parts[i].data, .iov_len = parts[i].length};
+    int failed = nng_aio_set_iov(conn->receiving, count, pieces);
     INVARIANT(failed == 0);
-    nng_aio_set_timeout(conn->receiving, NNG_DURATION_INFINITE);
-    nng_aio_set_timeout(conn->sending, NNG_DURATION_INFINITE);
-    nng_aio_set_timeout(conn->sending_at_once, NNG_DURATION_INFINITE);
-    /* Small messages must not wait for acknowledgements of earlier ones. Best effort. */
-    (void)nng_stream_set_bool(stream, NNG_OPT_TCP_NODELAY, true);
-    (void)nng_stream_set_bool(stream, NNG_OPT_TCP_KEEPALIVE, true);
-    /* Locked first: once it is in the map, the keeper can end it and the owner can free it. */
-    pthread_mutex_lock(&conn->lock);
-    if (!enter_map(transport, conn)) {
-        pthread_mutex_unlock(&conn->lock);
-        conn_bury(conn);
-        return false;
-    }
-    forks_block();
-    conn_secure_start(conn);
-    forks_unblock();
-    if (!conn->hears_first && !conn->is_unheard) /* else what the peer says decides first */
-        conn_queue_hello(conn);
-    conn_send(conn);
+    conn->patience.is_listening = true;
+    conn->patience.heard_us = transport_now_us(conn->transport);
+    nng_stream_recv(conn->stream, conn->receiving);
+}
+
+/* Under conn.lock. A peer that does not take its answers is not asked for more requests: its queue
+ * here would grow without end. On a dialed connection nothing that arrives makes us send. */
+static bool must_pause(struct conn *conn)
+{
+    if (conn->is_full && !conn->is_dialed)
+        return true;
+    size_t mine = atomic_load(&conn->inbox_bytes);
+    size_t total = atomic_load(&conn->transport->inbox_bytes);
+    return mine > INBOX_CONN_BYTES_MAX ||
+           (total > INBOX_TOTAL_BYTES_MAX && mine > INBOX_CONN_BYTES_MIN);
+}
+
+/* Under conn.lock. The flag is raised before the bytes are looked at, and conn_credit() lowers the
+ * bytes before it looks at the flag: one of the two sees the other, so no pause is for ever. */
+void conn_receive_or_pause(struct conn *conn)
+{
+    atomic_store(&conn->is_paused, true);
+    if (must_pause(conn))
+        return;
+    atomic_store(&conn->is_paused, false);
     conn_receive(conn);
+}
+
+void conn_resume(struct conn *conn)
+{
+    if (atomic_load(&conn->is_paused) && conn->state == CONN_OPEN)
+        conn_receive_or_pause(conn);
+}
+
+void conn_credit(struct conn *conn, size_t bytes)
+{
+    atomic_fetch_sub(&conn->transport->inbox_bytes, bytes);
+    atomic_fetch_sub(&conn->inbox_bytes, bytes);
+    if (!atomic_load(&conn->is_paused))
+        return;
+    pthread_mutex_lock(&conn->lock);
+    conn_resume(conn);
     pthread_mutex_unlock(&conn->lock);
-    keeper_look_by(transport, clock_monotonic_us() + PATIENCE_LOOK_US);
-    return true;
 }
 
 /* ---- sending ---- */
@@ -145,6 +104,48 @@ bool conn_queue(struct conn *conn, const struct wire_message *message)
     if (conn->writer.bytes > conn->transport->queue_bytes_max)
         conn->is_full = true;
     return true;
+}
+
+void conn_queue_hello(struct conn *conn)
+{
+    struct wire_message hello;
+    pthread_mutex_lock(&conn->transport->lock);
+    wire_message_copy(&conn->transport->hello, &hello);
+    pthread_mutex_unlock(&conn->transport->lock);
+    hello.u.hello.received_bytes = conn->receipts.told_bytes;
+    (void)conn_queue(conn, &hello);
+    wire_message_release(&hello);
+}
+
+/* Encrypts from the writer what the channel takes; returns the number of pieces, 0 or 1. */
+static unsigned conn_secure_pieces(struct conn *conn, nng_iov *piece)
+{
+    uint8_t *pending;
+    if (channel_pending(conn->channel, &pending) == 0) {
+        struct frame_part parts[FRAME_PARTS_MAX];
+        unsigned count = frame_writer_parts(&conn->writer, parts);
+        for (unsigned i = 0; i < count; i++) {
+            size_t taken = channel_write(conn->channel, parts[i].data, parts[i].length);
+            conn->encrypted_bytes += taken;
+            if (taken < parts[i].length)
+                break;
+        }
+    }
+    size_t length = channel_pending(conn->channel, &pending);
+    *piece = (nng_iov){.iov_buf = pending, .iov_len = length};
+    return length > 0 ? 1 : 0;
+}
+
+/* The writer keeps its bytes until all of them have left: its bounds mean the same as without TLS.
+ */
+static void conn_secure_sent(struct conn *conn, size_t bytes)
+{
+    uint8_t *pending;
+    channel_sent(conn->channel, bytes);
+    if (channel_pending(conn->channel, &pending) > 0)
+        return;
+    frame_writer_sent(&conn->writer, conn->encrypted_bytes);
+    conn->encrypted_bytes = 0;
 }
 
 static unsigned pieces_to_send(struct conn *conn, nng_iov pieces[FRAME_PARTS_MAX])
@@ -245,7 +246,7 @@ static bool has_more(const struct conn *conn)
            (conn->channel != NULL && channel_pending(conn->channel, &pending) > 0);
 }
 
-static void on_sent(void *argument)
+void conn_on_sent(void *argument)
 {
     struct conn *conn = argument;
     int result = nng_aio_result(conn->sending);
@@ -262,41 +263,6 @@ static void on_sent(void *argument)
             conn_end(conn, ERR_OK, "");
     }
     notice_room(conn);
-    pthread_mutex_unlock(&conn->lock);
-}
-
-/* ---- time ---- */
-
-void conn_look(struct conn *conn, uint64_t now_us)
-{
-    pthread_mutex_lock(&conn->lock);
-    if (conn->state == CONN_OPEN)
-        conn_secure_look(conn, now_us);
-    if (conn->state != CONN_ENDED) {
-        uint64_t behind_us = atomic_load(&conn->transport->behind_us);
-        conn->patience.is_eager =
-            conn->is_of_server && behind_us != 0 && now_us < behind_us + PATIENCE_EAGER_US;
-        switch (patience_judge(&conn->patience, now_us)) {
-        case PATIENCE_WAITS:
-            break;
-        case PATIENCE_SPEAKS:
-            conn_queue_hello(conn);
-            conn_send(conn);
-            break;
-        case PATIENCE_NO_HELLO:
-            conn_end(conn, ERR_TIMEOUT, "no hello from the peer in time");
-            break;
-        case PATIENCE_SILENT:
-            conn_end(conn, ERR_TIMEOUT, "the peer has stopped responding");
-            break;
-        case PATIENCE_STUCK:
-            conn_end(conn, ERR_TIMEOUT, "the peer does not read");
-            break;
-        case PATIENCE_LINGERED:
-            conn_end(conn, ERR_OK, "");
-            break;
-        }
-    }
     pthread_mutex_unlock(&conn->lock);
 }
 
@@ -318,6 +284,15 @@ static void report_end(struct conn *conn, enum err err, const char *text)
     text_format(event->text, sizeof event->text, "%s", text);
     inbox_push(&conn->transport->inbox, &batch);
     inbox_batch_release(&batch);
+}
+
+static void leave_map(struct transport *transport, struct conn *conn)
+{
+    (void)map_remove(&transport->conns, conn->id);
+    if (conn->is_surplus)
+        transport->surplus--;
+    else if (!conn->is_dialed)
+        transport->accepted--;
 }
 
 static void hand_to_owner(struct conn *conn)
@@ -361,6 +336,16 @@ void conn_end_after_sending(struct conn *conn, enum err err, const char *text)
     conn->patience.limit_us = PATIENCE_LINGER_US;
     nng_aio_abort(conn->receiving, NNG_ECANCELED);
     conn_send(conn);
+}
+
+void conn_refuse(struct conn *conn, enum err err, const char *text)
+{
+    const struct wire_message refused = {
+        .type = WIRE_REFUSED,
+        .u.refused = {.err = (uint32_t)err, .text = slice_of_text(text)},
+    };
+    if (conn_queue(conn, &refused))
+        conn_end_after_sending(conn, err, text);
 }
 
 void conn_bury(struct conn *conn)

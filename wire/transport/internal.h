@@ -1,8 +1,8 @@
 /* Shared by the files of this folder; nobody else includes it.
  *
  * Threads. The owner's thread calls the public functions. nng's threads run the callbacks
- * (conn_on_received, on_sent, on_dialed, on_accepted). The keeper's thread watches the time. Any
- * thread may post.
+ * (conn_on_received, conn_on_sent, on_dialed, on_accepted). The keeper's thread watches the time.
+ * Any thread may post.
  *
  * Time. nng is given no limits: its clock is the wall clock, which people set, in the build of
  * Debian 12. The keeper looks at every connection, dial and listener four times a second or when
@@ -186,23 +186,33 @@ struct transport {
     atomic_bool is_reachable; /* it listens where other hosts can connect to */
 };
 
-/* transport.c */
-/* A thread of nng received something and holds no lock. */
-void transport_arrived(struct transport *transport);
+/* alarm.c */
+/* Something is due then, by clock_monotonic_us(). */
+void keeper_look_by(struct transport *transport, uint64_t at_us);
+/* Something is due now. */
+void keeper_wake(struct transport *transport);
+/* The transport's clock: it stands while this process does not run. */
+uint64_t transport_now_us(struct transport *transport);
 
-/* conn.c: life and sending */
+/* conn.c: references, sending, back pressure and the end */
 struct conn *conn_ref(struct conn *conn);
 void conn_unref(struct conn *conn);
-/* Takes the stream over, in both cases. False: the transport is closing or full. */
-bool conn_start(struct transport *transport, nng_stream *stream, const struct conn_start *how);
 /* Under conn.lock. */
 void conn_queue_hello(struct conn *conn);
-/* The keeper: ends it, or says something, if it is time. */
-void conn_look(struct conn *conn, uint64_t now_us);
 /* Under conn.lock. Queues; does not send. False: it ended, or a bound of the wire is exceeded. */
 bool conn_queue(struct conn *conn, const struct wire_message *message);
 /* Under conn.lock. Sends if nothing is in flight. An open connection may end here. */
 void conn_send(struct conn *conn);
+void conn_on_sent(void *argument);    /* callback */
+void conn_receive(struct conn *conn); /* under conn.lock */
+/* Under conn.lock: what held up receiving may be gone. */
+void conn_resume(struct conn *conn);
+/* The owner took an item of that many bytes. */
+void conn_credit(struct conn *conn, size_t bytes);
+/* Under conn.lock. Receives, unless too much waits for the owner or for the peer. */
+void conn_receive_or_pause(struct conn *conn);
+/* Under conn.lock. Says why, then closes. */
+void conn_refuse(struct conn *conn, enum err err, const char *text);
 /* Under conn.lock. The connection ends now; reported if it was not yet. */
 void conn_end(struct conn *conn, enum err err, const char *text);
 /* Under conn.lock. Ends once the queue is sent; reported now. */
@@ -210,27 +220,13 @@ void conn_end_after_sending(struct conn *conn, enum err err, const char *text);
 /* The owner: stops the operations of an ended connection and frees its stream. */
 void conn_bury(struct conn *conn);
 
-/* receive.c */
-void conn_receive(struct conn *conn);  /* under conn.lock */
-void conn_on_received(void *argument); /* callback */
-/* Under conn.lock: what held up receiving may be gone. */
-void conn_resume(struct conn *conn);
-/* The owner took an item of that many bytes. */
-void conn_credit(struct conn *conn, size_t bytes);
-
-/* Under conn.lock. Says why, then closes. */
-void conn_refuse(struct conn *conn, enum err err, const char *text);
-/* Under conn.lock. Takes every whole message out of the reader and hands them over together. */
-void conn_drain(struct conn *conn);
-
 /* secure.c: what TLS changes; all under conn.lock */
 /* A new connection: dials with TLS, or waits for the first byte. */
 void conn_secure_start(struct conn *conn);
-/* That many bytes arrived, where conn_receive() wanted them. */
-void conn_secure_received(struct conn *conn, size_t bytes);
-/* Encrypts from the writer what the channel takes; returns the number of pieces, 0 or 1. */
-unsigned conn_secure_pieces(struct conn *conn, nng_iov *piece);
-void conn_secure_sent(struct conn *conn, size_t bytes);
+/* After the handshake. True: a certificate is void, and the connection ends. */
+bool conn_secure_end_if_void(struct conn *conn);
+/* Ends a connection whose channel has refused the peer, or is broken. */
+void conn_secure_end_if_failed(struct conn *conn);
 /* The hello does not fit the certificate, or comes without one. ERR_OK: it does. */
 enum err conn_secure_judge(struct conn *conn, const struct wire_hello *hello, char *ret_text,
                            size_t size);
@@ -245,17 +241,18 @@ struct buf *conn_secure_grants(const struct conn *conn);
  * that it is made again with TLS or with our renewed certificate. */
 void conn_secure_look(struct conn *conn, uint64_t now_us);
 
+/* receive.c */
+void conn_on_received(void *argument); /* callback */
+
+/* conn_start.c */
+/* Takes the stream over, in both cases. False: the transport is closing or full. */
+bool conn_start(struct transport *transport, nng_stream *stream, const struct conn_start *how);
+
 /* keeper.c */
 void keeper_start(struct transport *transport);
 void keeper_stop(struct transport *transport);
 /* When no callback can call it any more. */
 void keeper_release(struct transport *transport);
-/* Something is due then, by clock_monotonic_us(). */
-void keeper_look_by(struct transport *transport, uint64_t at_us);
-/* Something is due now. */
-void keeper_wake(struct transport *transport);
-/* The transport's clock: it stands while this process does not run. */
-uint64_t transport_now_us(struct transport *transport);
 
 /* dial.c */
 /* Under transport.lock: does what is due; returns when to come again (UINT64_MAX: no need). */
@@ -263,10 +260,6 @@ uint64_t dial_step(struct dial *dial, uint64_t now_us);
 void dial_free(struct dial *dial);
 
 /* listen.c */
-/* "10.0.0.7:4711" at the other end; "": not known. */
-void conn_name_origin(const struct conn *conn, char *out, size_t size);
-/* The other end has an address of this host. */
-bool conn_is_local(const struct conn *conn);
 /* Under transport.lock: keeps a descriptor back again, accepts again after a rest. */
 void listener_resume(struct listener *listener);
 /* Under transport.lock. False: nothing to tell now. */

@@ -8,29 +8,38 @@
 #include "wire/transport/forks.h"
 #include "wire/transport/internal.h"
 
-uint64_t transport_now_us(struct transport *transport)
+/* Ends it, or says something, if it is time. */
+static void conn_look(struct conn *conn, uint64_t now_us)
 {
-    return clock_monotonic_us() - atomic_load_explicit(&transport->lost_us, memory_order_relaxed);
-}
-
-void keeper_look_by(struct transport *transport, uint64_t at_us)
-{
-    struct keeper *keeper = &transport->keeper;
-    pthread_mutex_lock(&keeper->lock);
-    if (at_us < keeper->due_us) {
-        keeper->due_us = at_us;
-        pthread_cond_signal(&keeper->changed);
+    pthread_mutex_lock(&conn->lock);
+    if (conn->state == CONN_OPEN)
+        conn_secure_look(conn, now_us);
+    if (conn->state != CONN_ENDED) {
+        uint64_t behind_us = atomic_load(&conn->transport->behind_us);
+        conn->patience.is_eager =
+            conn->is_of_server && behind_us != 0 && now_us < behind_us + PATIENCE_EAGER_US;
+        switch (patience_judge(&conn->patience, now_us)) {
+        case PATIENCE_WAITS:
+            break;
+        case PATIENCE_SPEAKS:
+            conn_queue_hello(conn);
+            conn_send(conn);
+            break;
+        case PATIENCE_NO_HELLO:
+            conn_end(conn, ERR_TIMEOUT, "no hello from the peer in time");
+            break;
+        case PATIENCE_SILENT:
+            conn_end(conn, ERR_TIMEOUT, "the peer has stopped responding");
+            break;
+        case PATIENCE_STUCK:
+            conn_end(conn, ERR_TIMEOUT, "the peer does not read");
+            break;
+        case PATIENCE_LINGERED:
+            conn_end(conn, ERR_OK, "");
+            break;
+        }
     }
-    pthread_mutex_unlock(&keeper->lock);
-}
-
-void keeper_wake(struct transport *transport)
-{
-    struct keeper *keeper = &transport->keeper;
-    pthread_mutex_lock(&keeper->lock);
-    keeper->is_woken = true;
-    pthread_cond_signal(&keeper->changed);
-    pthread_mutex_unlock(&keeper->lock);
+    pthread_mutex_unlock(&conn->lock);
 }
 
 /* Of all connections, each with a reference. */

@@ -1,4 +1,3 @@
-#include <arpa/inet.h>
 #include <fcntl.h>
 #include <string.h>
 #include <sys/resource.h>
@@ -12,37 +11,6 @@
 #include "wire/transport/thread_room.h"
 
 enum { REST_US = 20000, TELL_US = 10000000 };
-
-void conn_name_origin(const struct conn *conn, char *out, size_t size)
-{
-    char host[INET6_ADDRSTRLEN] = "";
-    nng_sockaddr from;
-    out[0] = '\0';
-    if (nng_stream_get_addr(conn->stream, NNG_OPT_REMADDR, &from) != 0)
-        return;
-    if (from.s_family == NNG_AF_INET &&
-        inet_ntop(AF_INET, &from.s_in.sa_addr, host, sizeof host) != NULL)
-        text_format(out, size, "%s:%u", host, ntohs(from.s_in.sa_port));
-    else if (from.s_family == NNG_AF_INET6 &&
-             inet_ntop(AF_INET6, from.s_in6.sa_addr, host, sizeof host) != NULL)
-        text_format(out, size, "[%s]:%u", host, ntohs(from.s_in6.sa_port));
-}
-
-/* Linux connects to one of its own addresses from that same address, except for further addresses
- * of a subnet that it already has one in. Those count as remote, unless they are loopback. */
-bool conn_is_local(const struct conn *conn)
-{
-    nng_sockaddr here;
-    nng_sockaddr there;
-    if (nng_stream_get_addr(conn->stream, NNG_OPT_LOCADDR, &here) != 0 ||
-        nng_stream_get_addr(conn->stream, NNG_OPT_REMADDR, &there) != 0)
-        return false;
-    if (there.s_family == NNG_AF_INET)
-        return here.s_in.sa_addr == there.s_in.sa_addr ||
-               ntohl(there.s_in.sa_addr) >> IN_CLASSA_NSHIFT == IN_LOOPBACKNET;
-    return there.s_family == NNG_AF_INET6 &&
-           memcmp(here.s_in6.sa_addr, there.s_in6.sa_addr, sizeof there.s_in6.sa_addr) == 0;
-}
 
 static int take_spare(void)
 {

@@ -1,36 +1,44 @@
-#include "base/contract.h"
+#include <arpa/inet.h>
+#include <string.h>
+
 #include "base/text.h"
 #include "wire/transport/forks.h"
 #include "wire/transport/internal.h"
 
-void conn_receive(struct conn *conn)
-{
-    struct frame_part parts[2];
-    nng_iov pieces[2];
-    unsigned count = 1;
-    if (conn->channel != NULL)
-        parts[0].data = channel_space(conn->channel, &parts[0].length);
-    else
-        count = frame_reader_space(&conn->reader, parts);
-    for (unsigned i = 0; i < count; i++)
-        pieces[i] = (nng_iov){.iov_buf = parts[i].data, .iov_len = parts[i].length};
-    int failed = nng_aio_set_iov(conn->receiving, count, pieces);
-    INVARIANT(failed == 0);
-    conn->patience.is_listening = true;
-    conn->patience.heard_us = transport_now_us(conn->transport);
-    nng_stream_recv(conn->stream, conn->receiving);
-}
-
 /* ---- hello ---- */
 
-void conn_refuse(struct conn *conn, enum err err, const char *text)
+/* "10.0.0.7:4711" at the other end; "": not known. */
+static void conn_name_origin(const struct conn *conn, char *out, size_t size)
 {
-    const struct wire_message refused = {
-        .type = WIRE_REFUSED,
-        .u.refused = {.err = (uint32_t)err, .text = slice_of_text(text)},
-    };
-    if (conn_queue(conn, &refused))
-        conn_end_after_sending(conn, err, text);
+    char host[INET6_ADDRSTRLEN] = "";
+    nng_sockaddr from;
+    out[0] = '\0';
+    if (nng_stream_get_addr(conn->stream, NNG_OPT_REMADDR, &from) != 0)
+        return;
+    if (from.s_family == NNG_AF_INET &&
+        inet_ntop(AF_INET, &from.s_in.sa_addr, host, sizeof host) != NULL)
+        text_format(out, size, "%s:%u", host, ntohs(from.s_in.sa_port));
+    else if (from.s_family == NNG_AF_INET6 &&
+             inet_ntop(AF_INET6, from.s_in6.sa_addr, host, sizeof host) != NULL)
+        text_format(out, size, "[%s]:%u", host, ntohs(from.s_in6.sa_port));
+}
+
+/* Whether the other end has an address of this host.
+ *
+ * Linux connects to one of its own addresses from that same address, except for further addresses
+ * of a subnet that it already has one in. Those count as remote, unless they are loopback. */
+static bool conn_is_local(const struct conn *conn)
+{
+    nng_sockaddr here;
+    nng_sockaddr there;
+    if (nng_stream_get_addr(conn->stream, NNG_OPT_LOCADDR, &here) != 0 ||
+        nng_stream_get_addr(conn->stream, NNG_OPT_REMADDR, &there) != 0)
+        return false;
+    if (there.s_family == NNG_AF_INET)
+        return here.s_in.sa_addr == there.s_in.sa_addr ||
+               ntohl(there.s_in.sa_addr) >> IN_CLASSA_NSHIFT == IN_LOOPBACKNET;
+    return there.s_family == NNG_AF_INET6 &&
+           memcmp(here.s_in6.sa_addr, there.s_in6.sa_addr, sizeof there.s_in6.sa_addr) == 0;
 }
 
 static void copy_text(char *to, size_t size, struct slice text)
@@ -197,7 +205,8 @@ static void send_receipt(struct conn *conn)
     conn_send(conn);
 }
 
-void conn_drain(struct conn *conn)
+/* Under conn.lock. Takes every whole message out of the reader and hands them over together. */
+static void conn_drain(struct conn *conn)
 {
     enum { BATCH_ITEMS_MAX = 64 };
     enum err err = ERR_OK;
@@ -227,27 +236,70 @@ void conn_drain(struct conn *conn)
     }
 }
 
-/* Under conn.lock. A peer that does not take its answers is not asked for more requests: its queue
- * here would grow without end. On a dialed connection nothing that arrives makes us send. */
-static bool must_pause(struct conn *conn)
+/* ---- bytes ---- */
+
+_Static_assert((int)CHANNEL_BYTES >= (int)FRAME_BLOCK_BYTES, "the first bytes fit the channel");
+
+static void take_bytes(struct conn *conn, size_t bytes);
+
+/* A frame begins with the high byte of its header's length, which is 0. */
+static void hear_first(struct conn *conn)
 {
-    if (conn->is_full && !conn->is_dialed)
-        return true;
-    size_t mine = atomic_load(&conn->inbox_bytes);
-    size_t total = atomic_load(&conn->transport->inbox_bytes);
-    return mine > INBOX_CONN_BYTES_MAX ||
-           (total > INBOX_TOTAL_BYTES_MAX && mine > INBOX_CONN_BYTES_MIN);
+    struct slice first = frame_reader_give_back(&conn->reader);
+    conn->is_unheard = false;
+    if (first.data[0] != CHANNEL_FIRST_BYTE) {
+        conn->reader.end = first.length; /* in place */
+        if (!conn->hears_first && tls_use_of(conn->transport->tls) != TLS_ONLY) {
+            conn_queue_hello(conn);
+            conn_send(conn);
+        }
+        conn_drain(conn);
+        return;
+    }
+    size_t size;
+    conn->reader.total_bytes = 0; /* those were not bytes of frames */
+    conn->channel = channel_new(conn->transport->tls, false);
+    uint8_t *space = channel_space(conn->channel, &size);
+    memcpy(space, first.data, first.length);
+    take_bytes(conn, first.length);
 }
 
-/* Under conn.lock. The flag is raised before the bytes are looked at, and conn_credit() lowers the
- * bytes before it looks at the flag: one of the two sees the other, so no pause is for ever. */
-static void receive_or_pause(struct conn *conn)
+static void read_channel(struct conn *conn)
 {
-    atomic_store(&conn->is_paused, true);
-    if (must_pause(conn))
+    while (conn->state <= CONN_OPEN) {
+        struct frame_part parts[2];
+        (void)frame_reader_space(&conn->reader, parts);
+        size_t length = channel_read(conn->channel, parts[0].data, parts[0].length);
+        if (length == 0)
+            return;
+        frame_reader_received(&conn->reader, length);
+        conn_drain(conn);
+    }
+}
+
+/* That many bytes arrived, where conn_receive() wanted them. */
+static void take_bytes(struct conn *conn, size_t bytes)
+{
+    if (conn->channel == NULL) {
+        frame_reader_received(&conn->reader, bytes);
+        if (conn->is_unheard)
+            hear_first(conn);
+        else
+            conn_drain(conn);
         return;
-    atomic_store(&conn->is_paused, false);
-    conn_receive(conn);
+    }
+    uint8_t *pending;
+    struct channel *channel = conn->channel;
+    bool was_shaking = channel_state(channel) == CHANNEL_SHAKING;
+    channel_received(channel, bytes);
+    bool is_new = was_shaking && channel_state(channel) == CHANNEL_OPEN;
+    if (is_new && conn_secure_end_if_void(conn))
+        return;
+    read_channel(conn);
+    /* What waits for the owner's flush goes on waiting. */
+    if (is_new || channel_pending(channel, &pending) > 0)
+        conn_send(conn);
+    conn_secure_end_if_failed(conn);
 }
 
 void conn_on_received(void *argument)
@@ -261,35 +313,20 @@ void conn_on_received(void *argument)
             conn_end(conn, err_of_nng(result), text_of_nng(result));
         } else if (conn->state == CONN_HELLO) { /* the TLS handshake, if there is one */
             forks_block();
-            conn_secure_received(conn, nng_aio_count(conn->receiving));
+            take_bytes(conn, nng_aio_count(conn->receiving));
             forks_unblock();
         } else {
-            conn_secure_received(conn, nng_aio_count(conn->receiving));
+            take_bytes(conn, nng_aio_count(conn->receiving));
         }
     }
     if (conn->state <= CONN_OPEN)
-        receive_or_pause(conn);
+        conn_receive_or_pause(conn);
     if (conn->state == CONN_OPEN) {
         receipts_note_read(&conn->receipts, conn->reader.has_prefix, conn->patience.heard_us);
         send_receipt(conn);
     }
     pthread_mutex_unlock(&conn->lock);
-    transport_arrived(conn->transport);
-}
-
-void conn_resume(struct conn *conn)
-{
-    if (atomic_load(&conn->is_paused) && conn->state == CONN_OPEN)
-        receive_or_pause(conn);
-}
-
-void conn_credit(struct conn *conn, size_t bytes)
-{
-    atomic_fetch_sub(&conn->transport->inbox_bytes, bytes);
-    atomic_fetch_sub(&conn->inbox_bytes, bytes);
-    if (!atomic_load(&conn->is_paused))
-        return;
-    pthread_mutex_lock(&conn->lock);
-    conn_resume(conn);
-    pthread_mutex_unlock(&conn->lock);
+    struct transport *transport = conn->transport;
+    if (transport->arrived != NULL) /* with no lock held */
+        transport->arrived(transport->arrived_context);
 }

@@ -1,4 +1,4 @@
-/* Connections that speak TLS: their bytes go through a channel (base/tls/channel.h). */
+/* Connections that speak TLS (base/tls/channel.h): who is trusted, and for how long. */
 #include <time.h>
 
 #include "base/buf.h"
@@ -45,7 +45,7 @@ static void report_rejection(struct conn *conn, const char *text)
  * Ours counts even if this connection began with an earlier, valid one: no new client could reach
  * this process, so it has to fail as a whole for others to take over. Only our own dial goes on to
  * its hello, so that the peer learns who is locked out. */
-static bool end_if_void(struct conn *conn)
+bool conn_secure_end_if_void(struct conn *conn)
 {
     char text[160];
     struct tls *tls = conn->transport->tls;
@@ -83,66 +83,9 @@ void conn_secure_start(struct conn *conn)
         conn->channel = channel_new(tls, true);
 }
 
-/* ---- receiving ---- */
-
-_Static_assert((int)CHANNEL_BYTES >= (int)FRAME_BLOCK_BYTES, "the first bytes fit the channel");
-
-/* A frame begins with the high byte of its header's length, which is 0. */
-static void hear_first(struct conn *conn)
+void conn_secure_end_if_failed(struct conn *conn)
 {
-    struct slice first = frame_reader_give_back(&conn->reader);
-    conn->is_unheard = false;
-    if (first.data[0] != CHANNEL_FIRST_BYTE) {
-        conn->reader.end = first.length; /* in place */
-        if (!conn->hears_first && tls_use_of(conn->transport->tls) != TLS_ONLY) {
-            conn_queue_hello(conn);
-            conn_send(conn);
-        }
-        conn_drain(conn);
-        return;
-    }
-    size_t size;
-    conn->reader.total_bytes = 0; /* those were not bytes of frames */
-    conn->channel = channel_new(conn->transport->tls, false);
-    uint8_t *space = channel_space(conn->channel, &size);
-    memcpy(space, first.data, first.length);
-    conn_secure_received(conn, first.length);
-}
-
-static void read_channel(struct conn *conn)
-{
-    while (conn->state <= CONN_OPEN) {
-        struct frame_part parts[2];
-        (void)frame_reader_space(&conn->reader, parts);
-        size_t length = channel_read(conn->channel, parts[0].data, parts[0].length);
-        if (length == 0)
-            return;
-        frame_reader_received(&conn->reader, length);
-        conn_drain(conn);
-    }
-}
-
-void conn_secure_received(struct conn *conn, size_t bytes)
-{
-    if (conn->channel == NULL) {
-        frame_reader_received(&conn->reader, bytes);
-        if (conn->is_unheard)
-            hear_first(conn);
-        else
-            conn_drain(conn);
-        return;
-    }
-    uint8_t *pending;
-    struct channel *channel = conn->channel;
-    bool was_shaking = channel_state(channel) == CHANNEL_SHAKING;
-    channel_received(channel, bytes);
-    bool is_new = was_shaking && channel_state(channel) == CHANNEL_OPEN;
-    if (is_new && end_if_void(conn))
-        return;
-    read_channel(conn);
-    /* What waits for the owner's flush goes on waiting. */
-    if (is_new || channel_pending(channel, &pending) > 0)
-        conn_send(conn);
+    const struct channel *channel = conn->channel;
     if (conn->state > CONN_OPEN)
         return;
     if (channel_state(channel) == CHANNEL_REFUSED) {
@@ -155,38 +98,6 @@ void conn_secure_received(struct conn *conn, size_t bytes)
         conn_end(conn, conn->state == CONN_HELLO ? ERR_ACCESS : ERR_PROTOCOL,
                  channel_text(channel));
     }
-}
-
-/* ---- sending ---- */
-
-unsigned conn_secure_pieces(struct conn *conn, nng_iov *piece)
-{
-    uint8_t *pending;
-    if (channel_pending(conn->channel, &pending) == 0) {
-        struct frame_part parts[FRAME_PARTS_MAX];
-        unsigned count = frame_writer_parts(&conn->writer, parts);
-        for (unsigned i = 0; i < count; i++) {
-            size_t taken = channel_write(conn->channel, parts[i].data, parts[i].length);
-            conn->encrypted_bytes += taken;
-            if (taken < parts[i].length)
-                break;
-        }
-    }
-    size_t length = channel_pending(conn->channel, &pending);
-    *piece = (nng_iov){.iov_buf = pending, .iov_len = length};
-    return length > 0 ? 1 : 0;
-}
-
-/* The writer keeps its bytes until all of them have left: its bounds mean the same as without TLS.
- */
-void conn_secure_sent(struct conn *conn, size_t bytes)
-{
-    uint8_t *pending;
-    channel_sent(conn->channel, bytes);
-    if (channel_pending(conn->channel, &pending) > 0)
-        return;
-    frame_writer_sent(&conn->writer, conn->encrypted_bytes);
-    conn->encrypted_bytes = 0;
 }
 
 /* ---- who may say what ---- */
@@ -278,6 +189,6 @@ void conn_secure_look(struct conn *conn, uint64_t now_us)
 {
     if (conn->channel == NULL)
         look_at_plain(conn, now_us);
-    else if (!end_if_void(conn))
+    else if (!conn_secure_end_if_void(conn))
         replace_if_renewed(conn, now_us);
 }

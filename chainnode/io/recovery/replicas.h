@@ -4,7 +4,8 @@
 #define CATENA_CHAINNODE_IO_RECOVERY_REPLICAS_H
 
 #include "base/store/rebuild/kv_rebuild.h"
-#include "chainnode/io/rebuild.h"
+#include "base/uuid.h"
+#include "chainnode/io/recovery/types.h"
 
 struct recovery {
     struct kv_rebuild *rebuild;

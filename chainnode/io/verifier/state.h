@@ -6,7 +6,7 @@
 #include <stdatomic.h>
 
 #include "base/list.h"
-#include "chainnode/io/verifier.h"
+#include "chainnode/io/verifier/types.h"
 
 enum {
     STEP_BYTES = 262144,        /* read without looking whether it is time to stop, or for proofs */

@@ -1,6 +1,6 @@
 /* Corruption between the chunk readers, a core of the chain world, and the damage that status
  * shows; and the scrub of a set-aside copy. The test stands in for the node's loop. */
-#include "chainnode/io/node.h"
+#include "chainnode/io/corruption.h"
 #include "chainnode/io/scrub_set_aside.h"
 #include "tests/lib/temp_directory.h"
 #include "tests/scenario/chain/lib/set_aside_copy.h"

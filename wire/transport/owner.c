@@ -224,12 +224,6 @@ static void free_done_dials(struct transport *transport)
 
 /* ---- receiving ---- */
 
-void transport_arrived(struct transport *transport)
-{
-    if (transport->arrived != NULL)
-        transport->arrived(transport->arrived_context);
-}
-
 void transport_tend(struct transport *transport)
 {
     bury_the_dead(transport);
