@@ -16,10 +16,11 @@ enum { EVENTS = 256 };
 static const char empty_hash[] = "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855";
 
 struct slot {
-    struct s3_exchange exchange;
+    struct http http;
     struct request request;
-    struct text answer;  /* the body, kept by mixed loads only */
-    uint64_t started_ns; /* with a rate: when it was due */
+    struct text head;
+    struct http_answer answer; /* its body is kept by mixed loads only */
+    uint64_t started_ns;       /* with a rate: when it was due */
     bool wants_write;
     struct slot *next_idle;
 };
@@ -50,19 +51,21 @@ static void watch(struct load *load, struct slot *slot, int operation)
         .events = slot->wants_write ? EPOLLIN | EPOLLOUT : EPOLLIN,
         .data = {.ptr = slot},
     };
-    if (epoll_ctl(load->epoll, operation, slot->exchange.http.fd, &event) != 0) {
+    if (epoll_ctl(load->epoll, operation, slot->http.fd, &event) != 0) {
         (void)fprintf(stderr, "catena-bench: epoll: %s\n", strerror(errno));
         exit(1);
     }
 }
 
-static enum s3_progress push(struct load *load, struct slot *slot)
+/* False: the connection broke. */
+static bool push(struct load *load, struct slot *slot)
 {
-    bool before = slot->wants_write;
-    enum s3_progress progress = s3_exchange_send(&slot->exchange, &slot->wants_write);
-    if (progress == S3_GOES_ON && slot->wants_write != before)
+    enum http_progress progress = http_send_some(&slot->http);
+    if (progress != HTTP_BROKEN && slot->wants_write != (progress == HTTP_WAITS)) {
+        slot->wants_write = progress == HTTP_WAITS;
         watch(load, slot, EPOLL_CTL_MOD);
-    return progress;
+    }
+    return progress != HTTP_BROKEN;
 }
 
 static void start(struct load *load, struct slot *slot)
@@ -72,27 +75,28 @@ static void start(struct load *load, struct slot *slot)
     bool is_put = request->operation == BENCH_PUT;
     if (is_put && load->work.operation == BENCH_MIXED)
         s3_hash(request->value, request->length, load->hash);
-    text_clear(&slot->answer);
-    s3_exchange_begin(&slot->exchange, load->server, request, is_put ? load->hash : empty_hash);
+    s3_make_head(load->server, request, is_put ? load->hash : empty_hash, &slot->head);
+    http_begin(&slot->http, slice_of(slot->head.data, slot->head.length),
+               slice_of(request->value, is_put ? request->length : 0));
 }
 
 static void stop(struct load *load, struct slot *slot)
 {
-    s3_exchange_release(&slot->exchange);
+    http_release(&slot->http);
     load->running--;
 }
 
 static void on_complete(struct load *load, struct slot *slot)
 {
-    const struct s3_exchange *exchange = &slot->exchange;
+    const struct http_answer *answer = &slot->answer;
     uint64_t latency_ns = bench_now_ns() - slot->started_ns;
-    if (exchange->status / 100 == 2)
+    if (answer->status / 100 == 2)
         workload_succeeded(&load->work, &slot->request,
-                           slice_of(text_cstr(&slot->answer), exchange->received), latency_ns);
-    else if (exchange->status == 404)
+                           slice_of(text_cstr(&answer->body), answer->body_bytes), latency_ns);
+    else if (answer->status == 404)
         workload_missed(&load->work, &slot->request, latency_ns);
     else
-        note_error(load->result, "refused", exchange->status);
+        note_error(load->result, "refused", answer->status);
 }
 
 static void fail(struct load *load, struct slot *slot)
@@ -105,7 +109,7 @@ static void fail(struct load *load, struct slot *slot)
 static void begin(struct load *load, struct slot *slot)
 {
     start(load, slot);
-    if (push(load, slot) == S3_BROKEN)
+    if (!push(load, slot))
         fail(load, slot);
 }
 
@@ -117,17 +121,17 @@ static bool goes_on(const struct load *load)
 /* What an event is about. */
 static void work(struct load *load, struct slot *slot)
 {
-    enum s3_progress progress = slot->wants_write ? push(load, slot) : S3_GOES_ON;
-    if (progress == S3_GOES_ON)
-        progress = s3_exchange_receive(&slot->exchange,
-                                       load->work.operation == BENCH_MIXED ? &slot->answer : NULL);
-    if (progress == S3_BROKEN)
+    enum http_progress progress = HTTP_BROKEN;
+    if (!slot->wants_write || push(load, slot))
+        progress =
+            http_receive_some(&slot->http, &slot->answer, load->work.operation == BENCH_MIXED);
+    if (progress == HTTP_BROKEN)
         fail(load, slot);
-    if (progress != S3_COMPLETE)
+    if (progress != HTTP_DONE)
         return;
     on_complete(load, slot);
     slot->started_ns = bench_now_ns();
-    if (load->pace.rate > 0) {
+    if (load->pace.rate > 0 && slot->http.fd >= 0) {
         slot->next_idle = load->idle;
         load->idle = slot;
     } else if (goes_on(load)) {
@@ -141,10 +145,10 @@ static bool open_slots(struct load *load, uint32_t count)
 {
     for (uint32_t i = 0; i < count; i++) {
         struct slot *slot = &load->slots[i];
-        if (!s3_exchange_open(&slot->exchange, load->server)) {
+        if (!http_open_polled(&slot->http, &load->server->target.server)) {
             bench_note_error(load->result, load->server->target.host,
                              "cannot connect, or its certificate is not trusted (--s3-ca)");
-            s3_exchange_release(&slot->exchange);
+            http_release(&slot->http);
             return false;
         }
         slot->wants_write = false;
@@ -162,7 +166,7 @@ static uint64_t keep_pace(struct load *load)
            workload_has_more(&load->work)) {
         struct slot *slot = load->idle;
         load->idle = slot->next_idle;
-        if (slot->exchange.http.fd < 0) /* it broke while it had nothing to do */
+        if (slot->http.fd < 0) /* it broke while it had nothing to do */
             continue;
         slot->started_ns = pace_due_ns(&load->pace);
         load->pace.count++;
@@ -192,7 +196,7 @@ static void run_paced(struct load *load, uint32_t inflight)
     while (load->idle != NULL) {
         struct slot *slot = load->idle;
         load->idle = slot->next_idle;
-        if (slot->exchange.http.fd >= 0)
+        if (slot->http.fd >= 0)
             stop(load, slot);
     }
     load->pace.rate = 0; /* what is still under way ends, and is not followed */
@@ -234,7 +238,7 @@ void s3_load(const struct bench_settings *settings, struct s3_server *server,
         .result = result,
     };
     for (uint32_t i = 0; i < inflight; i++)
-        load->slots[i].exchange.http.fd = -1;
+        load->slots[i].http.fd = -1;
     workload_init(&load->work, settings, operation, size_bytes, *existing, result);
     s3_hash(load->work.values.pool, size_bytes, load->hash);
     result->inflight = inflight;
@@ -248,10 +252,11 @@ void s3_load(const struct bench_settings *settings, struct s3_server *server,
     if (operation == BENCH_PUT)
         *existing = keys_put(&load->work.keys, result->operations, *existing);
     for (uint32_t i = 0; i < inflight; i++) {
-        if (load->slots[i].exchange.http.fd >= 0)
-            s3_exchange_release(&load->slots[i].exchange);
+        if (load->slots[i].http.fd >= 0)
+            http_release(&load->slots[i].http);
         request_release(&load->slots[i].request);
-        text_release(&load->slots[i].answer);
+        text_release(&load->slots[i].head);
+        http_answer_release(&load->slots[i].answer);
     }
     (void)close(load->epoll);
     free(load->slots);

@@ -21,6 +21,7 @@
 #include "base/system/typed_file.h"
 
 enum { LINE_BYTES = 8192, HEAD_LINES_MAX = 1200, BODY_BYTES_MAX = 64 << 20 };
+enum { POLLED_BUFFER_BYTES = 256 << 10 }; /* a load generator should spend little on large bodies */
 
 static bool trust_file(SSL_CTX *tls, const char *path, struct text *why)
 {
@@ -66,9 +67,17 @@ void http_server_release(struct http_server *server)
     server->tls = NULL;
 }
 
+static void init(struct http *http, const struct http_server *server, size_t buffer_bytes)
+{
+    *http = (struct http){.server = server,
+                          .fd = -1,
+                          .buffer = mem_alloc(buffer_bytes),
+                          .buffer_bytes = buffer_bytes};
+}
+
 void http_init(struct http *http, const struct http_server *server)
 {
-    *http = (struct http){.server = server, .fd = -1, .buffer = mem_alloc(HTTP_BUFFER_BYTES)};
+    init(http, server, HTTP_BUFFER_BYTES);
 }
 
 static void hang_up(struct http *http)
@@ -79,6 +88,14 @@ static void hang_up(struct http *http)
     http->ssl = NULL;
     http->fd = -1;
     http->at = http->end = 0;
+    http->head_lines = 0;
+}
+
+/* After a step that did not succeed. One that only has to wait can be taken again. */
+static void hang_up_if_broken(struct http *http)
+{
+    if (!http->is_waiting)
+        hang_up(http);
 }
 
 void http_release(struct http *http)
@@ -102,9 +119,13 @@ void http_answer_release(struct http_answer *answer)
 
 /* ---- the connection ---- */
 
-/* False: it is too late, or the socket is broken. */
+/* False: it is too late, the socket is broken, or the caller does the waiting. */
 static bool wait_for(struct http *http, short events)
 {
+    if (http->is_polled) {
+        http->is_waiting = true;
+        return false;
+    }
     if (http->server->is_patient)
         http->until_us = clock_monotonic_us() + http->server->timeout_ms * 1000ull;
     for (;;) {
@@ -196,12 +217,6 @@ static bool dial(struct http *http)
     return is_open;
 }
 
-bool http_connect(struct http *http)
-{
-    http->until_us = clock_monotonic_us() + http->server->timeout_ms * 1000ull;
-    return dial(http);
-}
-
 /* A server that said good-bye while nobody asked it anything. */
 static bool is_closed(const struct http *http)
 {
@@ -209,27 +224,48 @@ static bool is_closed(const struct http *http)
     return poll(&one, 1, 0) != 0;
 }
 
-static bool send_all(struct http *http, struct slice bytes)
+/* Returns the number of bytes that were sent, which may be 0. Negative: no more can be sent. */
+static ssize_t send_once(struct http *http)
 {
-    while (bytes.length > 0) {
-        ssize_t sent = 0;
-        bool goes_on = false;
-        if (http->ssl != NULL) {
-            size_t written = 0;
-            int result =
-                key_update_write(http->ssl, &http->keys, bytes.data, bytes.length, &written);
-            sent = (ssize_t)written;
-            goes_on = result == 1 || wait_for_tls(http, result);
-        } else {
-            sent = send(http->fd, bytes.data, bytes.length, MSG_NOSIGNAL);
-            goes_on = sent >= 0 || (errno == EAGAIN && wait_for(http, POLLOUT));
-        }
-        if (!goes_on)
+    const struct slice *unsent = http->unsent;
+    if (http->ssl != NULL) {
+        size_t written = 0;
+        struct slice bytes = unsent[0].length > 0 ? unsent[0] : unsent[1];
+        int result = key_update_write(http->ssl, &http->keys, bytes.data, bytes.length, &written);
+        return result == 1 || wait_for_tls(http, result) ? (ssize_t)written : -1;
+    }
+    struct iovec pieces[2] = {{(void *)(uintptr_t)unsent[0].data, unsent[0].length},
+                              {(void *)(uintptr_t)unsent[1].data, unsent[1].length}};
+    ssize_t sent =
+        sendmsg(http->fd, &(struct msghdr){.msg_iov = pieces, .msg_iovlen = 2}, MSG_NOSIGNAL);
+    return sent < 0 && errno == EAGAIN && wait_for(http, POLLOUT) ? 0 : sent;
+}
+
+static bool has_unsent(const struct http *http)
+{
+    return http->unsent[0].length + http->unsent[1].length > 0;
+}
+
+static bool send_rest(struct http *http)
+{
+    while (has_unsent(http)) {
+        ssize_t sent = send_once(http);
+        if (sent < 0)
             return false;
-        if (sent > 0)
-            bytes = slice_of(bytes.data + sent, bytes.length - (size_t)sent);
+        size_t left = (size_t)sent;
+        for (struct slice *piece = http->unsent; left > 0; piece++) {
+            size_t here = left < piece->length ? left : piece->length;
+            *piece = slice_of(piece->data + here, piece->length - here);
+            left -= here;
+        }
     }
     return true;
+}
+
+void http_begin(struct http *http, struct slice head, struct slice body)
+{
+    http->unsent[0] = head;
+    http->unsent[1] = body;
 }
 
 enum http_outcome http_send(struct http *http, struct slice head, struct slice body)
@@ -241,73 +277,84 @@ enum http_outcome http_send(struct http *http, struct slice head, struct slice b
         hang_up(http);
     if (http->fd < 0 && !dial(http))
         return HTTP_NOT_SENT;
-    return send_all(http, head) && send_all(http, body) ? HTTP_ANSWERED : HTTP_LOST;
+    http_begin(http, head, body);
+    return send_rest(http) ? HTTP_ANSWERED : HTTP_LOST;
 }
 
 /* ---- the answer ---- */
 
-/* False: nothing more comes. */
+/* Reads more bytes behind those that are not used yet. False: none have come. */
 static bool fill(struct http *http)
 {
-    http->at = http->end = 0;
+    http->end -= http->at;
+    if (http->end > 0)
+        memmove(http->buffer, http->buffer + http->at, http->end);
+    http->at = 0;
+    uint8_t *space = http->buffer + http->end;
+    size_t size = http->buffer_bytes - http->end;
+    if (http->is_drained)
+        return wait_for(http, POLLIN);
     for (;;) {
         ssize_t got = 0;
         if (http->ssl != NULL) {
             size_t read_bytes = 0;
-            int result = SSL_read_ex(http->ssl, http->buffer, HTTP_BUFFER_BYTES, &read_bytes);
+            int result = SSL_read_ex(http->ssl, space, size, &read_bytes);
             if (result != 1 && !wait_for_tls(http, result))
                 return false;
             got = result == 1 ? (ssize_t)read_bytes : -1;
         } else {
-            got = recv(http->fd, http->buffer, HTTP_BUFFER_BYTES, 0);
+            got = recv(http->fd, space, size, 0);
             if (got == 0 || (got < 0 && (errno != EAGAIN || !wait_for(http, POLLIN))))
                 return false;
+            http->is_drained = http->is_polled && (size_t)got < size;
         }
         if (got > 0) {
-            http->end = (size_t)got;
+            http->end += (size_t)got;
             return true;
         }
     }
 }
 
-/* Without its end. False: there is none, or it is too long. */
-static bool read_line(struct http *http, char line[LINE_BYTES])
+/* The next line without its end, valid until more is read. NULL: there is none, or it is too long.
+ * A line that has arrived in part stays in the buffer. */
+static const char *read_line(struct http *http)
 {
-    size_t length = 0;
     for (;;) {
-        if (http->at == http->end && !fill(http))
-            return false;
-        char c = (char)http->buffer[http->at++];
-        if (c == '\n')
-            break;
-        if (length == LINE_BYTES - 1)
-            return false;
-        line[length++] = c;
+        char *line = (char *)http->buffer + http->at;
+        size_t here = http->end - http->at;
+        char *end = memchr(line, '\n', here < LINE_BYTES ? here : LINE_BYTES);
+        if (end != NULL) {
+            http->at += (size_t)(end - line) + 1;
+            *(end > line && end[-1] == '\r' ? end - 1 : end) = '\0';
+            return line;
+        }
+        if (here >= LINE_BYTES || !fill(http))
+            return NULL;
     }
-    if (length > 0 && line[length - 1] == '\r')
-        length--;
-    line[length] = '\0';
-    return true;
 }
 
 /* Reads up to the bytes of the next chunk, or to the end of the body. */
 static bool begin_chunk(struct http *http)
 {
-    char line[LINE_BYTES];
-    char *end = NULL;
-    if (http->body.is_in_chunk && (!read_line(http, line) || line[0] != '\0'))
-        return false;
-    if (!read_line(http, line))
-        return false;
-    http->body.is_in_chunk = true;
-    http->body.left = strtoull(line, &end, 16);
-    if (end == line)
-        return false;
-    while (http->body.left == 0 && line[0] != '\0') { /* trailers */
-        if (!read_line(http, line))
-            return false;
+    struct http_body *body = &http->body;
+    for (const char *line = read_line(http); line != NULL; line = read_line(http)) {
+        if (body->is_in_trailers) {
+            if (line[0] == '\0')
+                return true;
+        } else if (body->is_in_chunk) {
+            if (line[0] != '\0')
+                return false;
+            body->is_in_chunk = false;
+        } else {
+            char *end = NULL;
+            body->left = strtoull(line, &end, 16);
+            body->is_in_chunk = body->left > 0;
+            body->is_in_trailers = body->left == 0;
+            if (end == line || body->is_in_chunk)
+                return end != line;
+        }
     }
-    return true;
+    return false;
 }
 
 static const char *value_of(const char *line, const char *name)
@@ -327,43 +374,60 @@ const char *http_answer_field(const struct http_answer *answer, const char *name
     return value;
 }
 
+/* As value_of. The test of one byte settles most lines of a head. */
+static inline const char *value_in(const char *line, size_t length, const char *name)
+{
+    return length > strlen(name) && line[strlen(name)] == ':' ? value_of(line, name) : NULL;
+}
+
 static void take_field(const char *line, struct http_body *head, struct http_answer *answer)
 {
-    const char *value = value_of(line, "content-length");
+    size_t length = strlen(line);
+    const char *value = value_in(line, length, "content-length");
     if (value != NULL) {
         head->left = strtoull(value, NULL, 10);
         head->has_length = true;
     }
-    if ((value = value_of(line, "transfer-encoding")) != NULL)
+    if ((value = value_in(line, length, "transfer-encoding")) != NULL)
         head->is_chunked = strcasecmp(value, "chunked") == 0;
-    if ((value = value_of(line, "connection")) != NULL)
+    if ((value = value_in(line, length, "connection")) != NULL)
         head->is_last = strcasecmp(value, "close") == 0;
-    if ((value = value_of(line, "x-amz-version-id")) != NULL)
+    if ((value = value_in(line, length, "x-amz-version-id")) != NULL)
         (void)text_format(answer->version, sizeof answer->version, "%s", value);
-    if ((value = value_of(line, "etag")) != NULL && strlen(value) < sizeof answer->etag)
+    if ((value = value_in(line, length, "etag")) != NULL && strlen(value) < sizeof answer->etag)
         memcpy(answer->etag, value, strlen(value) + 1);
+    text_append_bytes(&answer->fields, slice_of(line, length + 1));
 }
 
-static bool read_head(struct http *http, struct http_body *head, struct http_answer *answer)
+static bool take_status(const char *line, struct http_body *head, struct http_answer *answer)
 {
-    char line[LINE_BYTES];
     static const char version[] = "HTTP/1.";
-    *head = (struct http_body){0};
-    text_clear(&answer->fields);
-    answer->etag[0] = '\0';
-    answer->version[0] = '\0';
-    if (!read_line(http, line) || strncmp(line, version, sizeof version - 1) != 0 ||
-        strlen(line) < 12)
+    if (strncmp(line, version, sizeof version - 1) != 0 || strlen(line) < 12)
         return false;
     answer->status = (unsigned)strtoul(line + 9, NULL, 10);
     head->is_last = line[7] == '0';
-    for (int i = 0; i < HEAD_LINES_MAX; i++) {
-        if (!read_line(http, line))
+    return true;
+}
+
+/* Goes on where the last call had to wait. */
+static bool read_head(struct http *http, struct http_body *head, struct http_answer *answer)
+{
+    if (http->head_lines == 0) {
+        *head = (struct http_body){0};
+        text_clear(&answer->fields);
+        answer->etag[0] = '\0';
+        answer->version[0] = '\0';
+    }
+    for (; http->head_lines <= HEAD_LINES_MAX; http->head_lines++) {
+        const char *line = read_line(http);
+        if (line == NULL || (http->head_lines == 0 && !take_status(line, head, answer)))
             return false;
-        if (line[0] == '\0')
+        if (line[0] == '\0') {
+            http->head_lines = 0;
             return answer->status >= 100;
-        take_field(line, head, answer);
-        text_append_bytes(&answer->fields, slice_of(line, strlen(line) + 1));
+        }
+        if (http->head_lines > 0)
+            take_field(line, head, answer);
     }
     return false;
 }
@@ -383,8 +447,8 @@ static bool open_tunnel(struct http *http)
                 server->host, server->port);
     text_append(&request, "CONNECT %s HTTP/1.1\r\nHost: %s\r\nUser-Agent: catena\r\n%s\r\n", target,
                 target, server->proxy.header);
-    bool is_answered =
-        send_all(http, slice_of(request.data, request.length)) && read_head(http, &body, &answer);
+    http_begin(http, slice_of(request.data, request.length), slice_of(NULL, 0));
+    bool is_answered = send_rest(http) && read_head(http, &body, &answer);
     http->proxy_status = is_answered ? answer.status : 0;
     /* Bytes that the proxy sent must never be read as the server's. */
     http->at = http->end = 0;
@@ -408,7 +472,8 @@ static bool read_piece(struct http *http, struct slice *ret_bytes)
     if (body->left == 0)
         return true;
     if (http->at == http->end && !fill(http))
-        return !body->is_chunked && !body->has_length && clock_monotonic_us() < http->until_us;
+        return !http->is_waiting && !body->is_chunked && !body->has_length &&
+               clock_monotonic_us() < http->until_us;
     size_t here = http->end - http->at;
     *ret_bytes = slice_of(http->buffer + http->at, here < body->left ? here : (size_t)body->left);
     http->at += ret_bytes->length;
@@ -422,7 +487,7 @@ bool http_read(struct http *http, struct slice *ret_bytes)
     if (!http->body.is_open)
         return true;
     if (http->fd < 0 || !read_piece(http, ret_bytes)) {
-        hang_up(http);
+        hang_up_if_broken(http);
         return false;
     }
     if (ret_bytes->length == 0 || (!http->body.is_chunked && http->body.left == 0))
@@ -433,14 +498,17 @@ bool http_read(struct http *http, struct slice *ret_bytes)
 enum http_outcome http_receive_head(struct http *http, bool has_body, struct http_answer *answer)
 {
     struct http_body *body = &http->body;
-    text_clear(&answer->body);
-    answer->status = 0;
+    if (http->head_lines == 0) {
+        text_clear(&answer->body);
+        answer->body_bytes = 0;
+        answer->status = 0;
+    }
     bool is_read = http->fd >= 0;
     do {
         is_read = is_read && read_head(http, body, answer);
     } while (is_read && answer->status < 200); /* 100: go on */
     if (!is_read) {
-        hang_up(http);
+        hang_up_if_broken(http);
         return HTTP_LOST;
     }
     /* A server that refuses a request may not have read its body, and may close the connection
@@ -474,4 +542,43 @@ enum http_outcome http_receive(struct http *http, bool has_body, struct http_ans
 {
     enum http_outcome outcome = http_receive_head(http, has_body, answer);
     return outcome == HTTP_ANSWERED ? http_receive_body(http, answer) : outcome;
+}
+
+/* ---- without waiting ---- */
+
+bool http_open_polled(struct http *http, const struct http_server *server)
+{
+    init(http, server, POLLED_BUFFER_BYTES);
+    http->until_us = clock_monotonic_us() + server->timeout_ms * 1000ull;
+    http->is_polled = dial(http);
+    http->until_us = UINT64_MAX;
+    return http->is_polled;
+}
+
+enum http_progress http_send_some(struct http *http)
+{
+    http->is_waiting = false;
+    if (http->fd >= 0 && send_rest(http))
+        return HTTP_DONE;
+    hang_up_if_broken(http);
+    return http->is_waiting ? HTTP_WAITS : HTTP_BROKEN;
+}
+
+enum http_progress http_receive_some(struct http *http, struct http_answer *answer, bool keeps_body)
+{
+    http->is_waiting = http->is_drained = false;
+    bool is_read = http->body.is_open || http_receive_head(http, true, answer) == HTTP_ANSWERED;
+    while (is_read && http->body.is_open) {
+        struct slice bytes;
+        is_read = http_read(http, &bytes);
+        answer->body_bytes += bytes.length;
+        if (keeps_body)
+            text_append_bytes(&answer->body, bytes);
+    }
+    if (!is_read)
+        return http->is_waiting ? HTTP_WAITS : HTTP_BROKEN;
+    bool has_surplus = http->at < http->end;
+    if (has_surplus || has_unsent(http)) /* the next request would be out of step */
+        hang_up(http);
+    return has_surplus ? HTTP_BROKEN : HTTP_DONE;
 }

@@ -39,6 +39,7 @@ struct http_body {
     bool has_length;
     bool is_chunked;
     bool is_in_chunk;
+    bool is_in_trailers;
     bool is_last;  /* the connection is closed after it */
     uint64_t left; /* bytes of the body, or of the current chunk */
 };
@@ -48,19 +49,22 @@ struct http {
     int fd; /* -1: none */
     SSL *ssl;
     struct key_usage keys;
-    uint64_t until_us;     /* of this exchange */
-    bool has_body;         /* its request */
-    unsigned proxy_status; /* of the answer to the last CONNECT; 0: none */
+    uint64_t until_us;      /* of this exchange */
+    bool has_body;          /* its request */
+    unsigned proxy_status;  /* of the answer to the last CONNECT; 0: none */
+    struct slice unsent[2]; /* the rest of the request's head and body */
+    unsigned head_lines;    /* of the answer, while its head is being read */
     struct http_body body;
+    bool is_polled;  /* the caller waits for `fd`; see http_open_polled */
+    bool is_waiting; /* then: the last call stopped only because the socket was not ready */
+    bool is_drained; /* then: the socket has nothing more, so asking it would waste a system call */
     uint8_t *buffer;
+    size_t buffer_bytes;
     size_t at; /* what was read and not yet used: [at, end) */
     size_t end;
 };
 void http_init(struct http *http, const struct http_server *server);
 void http_release(struct http *http);
-/* Opens the connection, for a caller that then uses the non-blocking fd and ssl itself. http_send
- * does not need it. False: the server cannot be reached, or the TLS handshake failed. */
-bool http_connect(struct http *http);
 
 enum http_outcome {
     HTTP_ANSWERED,
@@ -74,6 +78,7 @@ struct http_answer {
     char version[HTTP_ETAG_SIZE]; /* x-amz-version-id, likewise */
     struct text fields;           /* the lines of the head, each with a NUL */
     struct text body;
+    uint64_t body_bytes; /* http_receive_some() counts them, also those that it does not keep */
 };
 void http_answer_init(struct http_answer *answer);
 void http_answer_release(struct http_answer *answer);
@@ -93,5 +98,22 @@ enum http_outcome http_receive_head(struct http *http, bool has_body, struct htt
 bool http_read(struct http *http, struct slice *ret_bytes);
 /* Appends the rest of the body to answer->body, up to 64 MiB. */
 enum http_outcome http_receive_body(struct http *http, struct http_answer *answer);
+
+/* ---- Many connections on one thread ----
+ *
+ * These functions never wait, and have no time limit: the caller polls `fd`, level-triggered. A
+ * connection that has ended is not opened again, and its `fd` is -1. HEAD is not supported. */
+
+enum http_progress { HTTP_WAITS, HTTP_DONE, HTTP_BROKEN };
+
+/* Takes the place of http_init, and does wait for the connection. False: the server cannot be
+ * reached, or the TLS handshake failed. Release it in both cases. */
+bool http_open_polled(struct http *http, const struct http_server *server);
+/* Begins a request and sends nothing yet. The bytes must stay until they are sent. */
+void http_begin(struct http *http, struct slice head, struct slice body);
+enum http_progress http_send_some(struct http *http);
+/* Pass the same `answer` until it is done. Its body is only counted unless `keeps_body`. */
+enum http_progress http_receive_some(struct http *http, struct http_answer *answer,
+                                     bool keeps_body);
 
 #endif

@@ -4,6 +4,7 @@ foreach(name cli_attributes cli_json cli_name cli_nested cli_options cli_local c
 endforeach()
 catena_unit_test(tools_content LIBS catena_tools_shared)
 catena_unit_test(tools_http_proxy LIBS catena_tools_shared)
+catena_unit_test(tools_s3_http LIBS catena_tools_shared)
 set(gateway ${CMAKE_SOURCE_DIR}/tools/gateway)
 catena_unit_test(typed_files LIBS catena_cli catena_gateway_sts catena_gateway_tables
                  SOURCES typed_key_set.c ../tls/certificates.c ${gateway}/federation/federation.c ${gateway}/federation/fetch.c
