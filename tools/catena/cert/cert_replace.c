@@ -91,7 +91,7 @@ static enum cli_exit find_home(struct replacing *replacing)
         return cli_error(cli, CLI_USAGE,
                          "cert replace-authority: run it on a host of catena server, without "
                          "--masters or CATENA_MASTERS. For daemons that you run yourself, see "
-                         "\"Replace the authority\" in docs/guides/security.md");
+                         "\"Replace the authority\" in docs/guides/daemons.md");
     const char *certificate = server_report_get(&replacing->report, "certificate");
     const char *end = certificate == NULL ? NULL : strstr(certificate, "/host/operator.pem");
     if (end != NULL) /* otherwise cli_open() says that there is no cluster yet */

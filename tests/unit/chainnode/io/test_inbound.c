@@ -694,7 +694,7 @@ START_TEST(page_says_who_sends_what_to_a_node)
             least++;
         text_append(&table, " %s |\n", names[least]);
     }
-    page_table_expect(PAGE, "node", &table);
+    page_table_expect_merged(PAGE, "node: begin", &table);
     text_release(&table);
 }
 END_TEST
