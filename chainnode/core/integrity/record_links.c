@@ -137,16 +137,44 @@ static bool was_taken_over(const struct kv *kv, uint32_t chain, const struct cn_
     return is_taken;
 }
 
+/* The same, seen from a restored version that the key no longer shows. Only restored versions
+ * search, because a search from every version would be quadratic in their number. */
+static bool find_taken_over(const struct kv *kv, uint32_t chain, const struct cn_object_key *name,
+                            const struct cn_object_row *version, struct slice record,
+                            struct cn_key *ret_key)
+{
+    struct id128 upload = first_upload(version, record);
+    if (id128_is_none(upload) || origin_is_none(version->born) ||
+        origin_compare(version->born, version->made) >= 0)
+        return false;
+    struct cn_key from = cn_key_version(chain, name->bucket, name->name, WIRE_ID_NULL);
+    struct cn_key to = cn_key_versions_end(chain, name->bucket, name->name);
+    struct kv_scan versions =
+        kv_scan_heads(kv, CN_FAMILY_OBJECTS, cn_key_slice(&from), cn_key_slice(&to));
+    bool is_found = false;
+    struct cn_object_row old;
+    while (!is_found && kv_scan_next(&versions)) {
+        is_found = cn_object_row_decode(versions.value, &old) &&
+                   origin_compare(old.made, version->made) < 0 &&
+                   id128_equal(first_upload(&old, versions.value), upload) &&
+                   !was_taken_over(kv, chain, name, &old, versions.value);
+        if (is_found)
+            *ret_key = version_key(chain, name, &old);
+    }
+    return kv_scan_end(&versions) == ERR_OK && is_found;
+}
+
 static bool mend_version(const struct kv *kv, uint32_t chain, const struct cn_object_key *name,
                          struct slice value, struct kv_batch *batch)
 {
     struct cn_object_row row;
     if (!cn_object_row_decode(value, &row))
         return false;
-    if (name->is_version && was_taken_over(kv, chain, name, &row, value)) {
-        struct cn_key own = version_key(chain, name, &row);
+    struct cn_key removed = version_key(chain, name, &row);
+    if (name->is_version && (was_taken_over(kv, chain, name, &row, value) ||
+                             find_taken_over(kv, chain, name, &row, value, &removed))) {
         if (batch != NULL)
-            kv_batch_delete(batch, CN_FAMILY_OBJECTS, cn_key_slice(&own));
+            kv_batch_delete(batch, CN_FAMILY_OBJECTS, cn_key_slice(&removed));
         return true;
     }
     if (!(name->is_version ? is_not_shown : lacks_version)(kv, chain, name, &row))

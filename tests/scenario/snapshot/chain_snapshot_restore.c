@@ -438,6 +438,41 @@ START_TEST(a_version_from_before_the_restore_is_given_up_with_an_incomplete_repl
 }
 END_TEST
 
+START_TEST(it_is_also_given_up_if_the_restored_version_was_replaced_since)
+{
+    world->versioning = WIRE_VERSIONING_ON;
+    push_map();
+    put_chunked("a", "0");
+    struct wire_delete removal = {.condition = WIRE_CONDITION_THAT};
+    removal.match = expect(send_chunked("a", "1", (struct wire_put){0}), ERR_OK);
+    const struct kv *kv = &world->nodes[2].kv;
+    struct cn_key old = cn_key_version(0, WORLD_BUCKET, slice_of_text("a"), removal.match);
+    struct buf *stale;
+    ck_assert_int_eq(kv_get(kv, CN_FAMILY_OBJECTS, cn_key_slice(&old), &stale), ERR_OK);
+    uint64_t id = take_snapshot();
+    expect(send_delete("a", removal), ERR_OK);
+    struct origin made = expect(send_restore("a", id), ERR_OK);
+    put_chunked("a", "2");
+    struct cn_key key = cn_key_version(0, WORLD_BUCKET, slice_of_text("a"), made);
+    struct slice name = cn_key_slice(&key);
+    struct buf *record;
+    ck_assert_int_eq(kv_get(kv, CN_FAMILY_OBJECTS, name, &record), ERR_OK);
+    ck_assert(!cn_record_link_mend(kv, CN_FAMILY_OBJECTS, name, buf_slice(record), NULL));
+
+    struct kv_batch *batch = kv_batch_new();
+    kv_batch_put(batch, CN_FAMILY_OBJECTS, cn_key_slice(&old), buf_slice(stale), NULL);
+    ck_assert_int_eq(kv_memory_apply(world->nodes[2].store, batch), ERR_OK);
+    kv_batch_free(batch);
+    batch = kv_batch_new();
+    ck_assert(cn_record_link_mend(kv, CN_FAMILY_OBJECTS, name, buf_slice(record), batch));
+    ck_assert(batch->count == 1 && batch->ops[0].kind != KV_OP_PUT);
+    ck_assert(slice_equal(batch->ops[0].key, cn_key_slice(&old)));
+    kv_batch_free(batch);
+    buf_unref(record);
+    buf_unref(stale);
+}
+END_TEST
+
 START_TEST(after_a_restart_such_a_record_leaves_the_chunks_to_the_object)
 {
     uint64_t id = restore_and_roll_back();
@@ -472,6 +507,7 @@ int main(void)
         a_split_copies_the_chunks_that_are_restored_behind_it,
         a_repair_does_not_take_the_kept_record_from_before_the_restore,
         a_version_from_before_the_restore_is_given_up_with_an_incomplete_replica,
+        it_is_also_given_up_if_the_restored_version_was_replaced_since,
         after_a_restart_such_a_record_leaves_the_chunks_to_the_object,
     };
     return fixture_run("chain_snapshot_restore", tests, ARRAY_COUNT(tests), snapshots_set_up);
