@@ -20,6 +20,9 @@ integration_script(s3_protocol_https s3_protocol.sh 600 long ${bin} https)
 integration_script(s3_features s3_features.sh 400 ${bin})
 integration_script(s3_buckets s3_buckets.sh 200 ${bin})
 integration_script(s3_lifecycle_resume s3_lifecycle_resume.sh 200 long ${bin})
+if(NOT CATENA_SANITIZE) # it preloads a library
+  integration_script(s3_lifecycle_clock s3_lifecycle_clock.sh 200 ${bin})
+endif()
 integration_script(s3_website_level s3_website_level.sh 200 long ${bin})
 
 # Transactions, renames and snapshots.

@@ -5,6 +5,7 @@
 
 #include "base/contract.h"
 #include "base/daemon/metrics.h"
+#include "base/features.h"
 #include "base/list.h"
 #include "base/system/clock.h"
 #include "base/system/condition.h"
@@ -35,6 +36,8 @@ struct gw_lifecycle_worker {
     struct gateway *gateway;
     struct lifecycle_context context;
     uint64_t rate;
+    uint64_t masters_ms; /* the masters' clocks at masters_us; 0: they are too old to tell */
+    uint64_t masters_us;
     struct list_node scans; /* struct open_scan, in the order of their turns; the thread's own */
     pthread_t thread;
     pthread_mutex_t mutex;
@@ -198,11 +201,34 @@ static void wait_us(struct gw_lifecycle_worker *worker, uint64_t us)
     pthread_mutex_unlock(&worker->mutex);
 }
 
+static bool ask_masters_clocks(struct gw_lifecycle_worker *worker)
+{
+    struct catena_cluster *cluster = NULL;
+    if (catena_cluster_get(worker->context.client, &cluster) != CATENA_OK)
+        return false;
+    bool has_leader = false;
+    for (size_t i = 0; i < cluster->master_count; i++)
+        has_leader = has_leader || cluster->masters[i].is_leader;
+    bool is_answered =
+        cluster->clock_ms != 0 || (has_leader && cluster->features < FEATURES_MASTERS_CLOCK);
+    if (cluster->clock_ms != 0) {
+        worker->masters_ms = cluster->clock_ms;
+        worker->masters_us = clock_monotonic_us();
+    }
+    catena_cluster_free(cluster);
+    return is_answered;
+}
+
+/* A clock that is ahead would expire objects early, so the masters' clocks limit this host's. */
 static uint64_t read_clocks(struct gw_lifecycle_worker *worker)
 {
-    worker->context.wall_ms = clock_wall_ms();
-    worker->context.now_us = clock_monotonic_us();
-    return worker->context.now_us;
+    struct lifecycle_context *context = &worker->context;
+    context->wall_ms = clock_wall_ms();
+    context->now_us = clock_monotonic_us();
+    uint64_t masters_ms = worker->masters_ms + (context->now_us - worker->masters_us) / 1000;
+    if (worker->masters_ms != 0 && masters_ms < context->wall_ms)
+        context->wall_ms = masters_ms;
+    return context->now_us;
 }
 
 static void wait_until(struct gw_lifecycle_worker *worker, uint64_t until_us)
@@ -314,11 +340,15 @@ static void pass(struct gw_lifecycle_worker *worker)
         return;
     }
     forget_deleted(worker, buckets, count);
-    for (size_t i = 0; i < count && !is_ending(worker); i++)
+    size_t first = 0;
+    while (first < count && !may_have_work(worker, buckets[first].name))
+        first++;
+    bool knows_time = first == count || ask_masters_clocks(worker);
+    for (size_t i = first; knows_time && i < count && !is_ending(worker); i++)
         if (may_have_work(worker, buckets[i].name))
             pass_over_bucket(worker, buckets[i].name);
     free(buckets);
-    atomic_fetch_add(&worker->passes, 1);
+    atomic_fetch_add(knows_time ? &worker->passes : &worker->context.failures, 1);
 }
 
 static void continue_scans(struct gw_lifecycle_worker *worker, uint64_t until_us)
