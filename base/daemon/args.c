@@ -601,7 +601,7 @@ void args_release(struct args *args)
 }
 
 static void usage_option(struct text *text, const char *name, const char *value_name,
-                         const char *help, const char *initial)
+                         const char *help, const char *initial, bool is_required)
 {
     PRE(help != NULL); /* what the option is for */
     size_t start = text->length;
@@ -619,7 +619,7 @@ static void usage_option(struct text *text, const char *name, const char *value_
     }
     if (initial != NULL && *initial != '\0')
         text_append(text, " (default %s)", initial);
-    text_append(text, "\n");
+    text_append(text, "%s\n", is_required ? " (required)" : "");
 }
 
 void args_print_usage(const struct args_spec *spec, struct text *text)
@@ -632,18 +632,21 @@ void args_print_usage(const struct args_spec *spec, struct text *text)
         const char *value_name = option->kind == ARGS_BOOL    ? NULL
                                  : option->value_name == NULL ? kind_value_name(option->kind)
                                                               : option->value_name;
-        usage_option(text, option->name, value_name, option->help,
-                     option->kind == ARGS_BOOL ? NULL : option->initial);
+        /* A switch is off unless the usage says otherwise. */
+        bool is_off = option->kind == ARGS_BOOL && option->initial != NULL &&
+                      strcmp(option->initial, "false") == 0;
+        usage_option(text, option->name, value_name, option->help, is_off ? NULL : option->initial,
+                     option->is_required);
     }
     if (spec->has_config) {
         usage_option(text, "config", "FILE",
                      "read options from `name = value` lines in this file;\n"
                      "command-line flags override it",
-                     NULL);
-        usage_option(text, "check-options", NULL, "check each given option and exit", NULL);
+                     NULL, false);
+        usage_option(text, "check-options", NULL, "check each given option and exit", NULL, false);
     }
-    usage_option(text, "help", NULL, "print this help and exit", NULL);
-    usage_option(text, "version", NULL, "print the version and exit", NULL);
+    usage_option(text, "help", NULL, "print this help and exit", NULL, false);
+    usage_option(text, "version", NULL, "print the version and exit", NULL, false);
     if (spec->footer != NULL)
         text_append(text, "\n%s\n", spec->footer);
 }

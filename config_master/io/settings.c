@@ -30,8 +30,8 @@ static const struct service_kind kind = {
     .id_help = "id of this master, unique in the cluster",
     .listen_initial = "127.0.0.1:7000",
     .listen_help = "address to listen on",
-    .cluster_help = "UUID of the cluster, required on the first start; a directory of\n"
-                    "another cluster is refused",
+    .cluster_help = "UUID of the cluster, which the first start needs unless the certificate\n"
+                    "names it; a directory of another cluster is refused",
     .ready_help = "write one line to this descriptor when listening\n"
                   "(also written to the file DIR/ready)",
     .connections_max = 16000,

@@ -90,7 +90,7 @@ static int command_run_cluster(int argc, char *const *argv)
          .value = &seconds,
          .initial = "0",
          .maximum = 30 * 86400,
-         .help = "how long to inject faults; default: 120, or each of --only once"},
+         .help = "how long to inject faults; 0: 120 seconds, or each of --only once"},
         {.name = "seed",
          .kind = ARGS_U64,
          .value = &options.seed,
@@ -261,11 +261,12 @@ static int command_load(int argc, char *const *argv)
          .kind = ARGS_U32,
          .value = &seconds,
          .initial = "0",
-         .help = "0: until SIGTERM"},
+         .help = "how long to run; 0: until SIGTERM"},
     };
     const struct args_spec spec = {
         .program = "catena-chaos load",
-        .summary = "runs the workloads against any cluster, in the bucket \"chaos\"",
+        .summary =
+            "runs the workloads against any cluster, in buckets whose names begin with chaos",
         .options = table,
         .option_count = ARRAY_COUNT(table),
     };

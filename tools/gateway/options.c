@@ -61,8 +61,8 @@ enum args_outcome options_read(struct options *options, int argc, char **argv, s
          "on --website-listen, the host BUCKET.NAME is the website of that bucket"},
         {"acl-mode", ARGS_STRING, &options->acl_mode, "ignore", 1, 16, false,
          "ignore|reject|owners",
-         "canned ACLs: ignore (accept them but grant nothing), reject, or owners (a bucket's "
-         "owners may make it public-read)"},
+         "canned ACLs: ignore (accept them but grant nothing), reject (all but private and "
+         "bucket-owner-full-control), or owners (a bucket's owners may make it public-read)"},
         {"sigv2", ARGS_STRING, &options->sigv2, "presigned", 1, 16, false, "off|presigned|all",
          "where signature version 2 is accepted: nowhere, in presigned URLs and forms, or also in "
          "the Authorization header"},
@@ -121,8 +121,9 @@ enum args_outcome options_read(struct options *options, int argc, char **argv, s
         .program = "catena-gateway",
         .summary = "serves a Catena cluster over S3",
         .has_config = true,
-        .footer = "SIGHUP reloads keys, targets and certificates, and reopens the audit log. "
-                  "SIGTERM finishes the requests in flight and exits.",
+        .footer = "SIGHUP reloads keys, targets and certificates, and reopens the audit log.\n"
+                  "SIGTERM and SIGINT finish the requests in flight and exit.\n"
+                  "Exit status: 0 stopped cleanly, 1 failed or aborted requests, 2 bad options.",
         .options = table,
         .option_count = sizeof table / sizeof table[0],
     };

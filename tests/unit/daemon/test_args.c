@@ -244,6 +244,22 @@ START_TEST(double_dash_and_single_dash_are_operands)
 }
 END_TEST
 
+START_TEST(help_names_what_is_required_and_switches_that_are_on)
+{
+    const struct args_option table[] = {
+        required[0],
+        {.name = "on", .kind = ARGS_BOOL, .value = &values.single, .initial = "true", .help = "a"},
+        {.name = "no", .kind = ARGS_BOOL, .value = &values.single, .initial = "false", .help = "b"},
+    };
+    args_print_usage(
+        &(struct args_spec){.program = "p", .summary = "s", .options = table, .option_count = 3},
+        &text);
+    assert_says("  number (required)\n");
+    assert_says("  a (default true)\n");
+    assert_says("  b\n");
+}
+END_TEST
+
 START_TEST(help_and_version_print_and_do_not_run)
 {
     ck_assert_int_eq(parse("--help", NULL, NULL, NULL, NULL), ARGS_HELP);
@@ -356,6 +372,7 @@ int main(void)
     tcase_add_test(tcase, missing_file_is_an_error);
     tcase_add_test(tcase, bad_flags_are_refused);
     tcase_add_test(tcase, double_dash_and_single_dash_are_operands);
+    tcase_add_test(tcase, help_names_what_is_required_and_switches_that_are_on);
     tcase_add_test(tcase, help_and_version_print_and_do_not_run);
     tcase_add_test(tcase, required_option_must_be_given);
     tcase_add_test(tcase, units_are_exact_and_overflow_is_refused);

@@ -128,8 +128,8 @@ const struct cli_command command_version = {
     .name = "version",
     .operands = "",
     .summary = "Show the version of this command and of each master and node",
-    .details = "Servers of another release or feature level are marked. Without --masters or "
-               "CATENA_MASTERS, only the\n"
-               "version of this command is shown.\n",
+    .details = "Servers of another release or feature level are marked. If no masters are "
+               "given and this host runs\n"
+               "no catena server, only the version of this command is shown.\n",
     .run = run,
 };

@@ -29,7 +29,7 @@ static const struct cli_option options[] = {
     {"dir", 0, "DIR", "issue: output directory (default: the current one)"},
     {"grant", 0, "BUCKET:RIGHT[,...]",
      "issue, renew: restrict a client to reading, writing or owning these buckets, like an access "
-     "key; default: read and write all"},
+     "key; default: owner of all buckets"},
     {"trust", 0, "FILE", "issue, renew: also trust this authority, while one replaces the other"},
     {"yes", 0, NULL,
      "revoke: do not ask before revoking a certificate that a server uses; replace-authority "

@@ -15,7 +15,8 @@ static const struct cli_option options[] = {
     {"foreground", 'f', NULL, "stay in the foreground, and log to standard error"},
     {"read-only", 0, NULL, "refuse all changes"},
     {"allow-other", 0, NULL, "let other users access the mount, subject to modes and owners"},
-    {"cache-dir", 0, "DIR", "where files are cached (default ~/.cache/catena)"},
+    {"cache-dir", 0, "DIR",
+     "where files are cached (default: catena in XDG_CACHE_HOME or ~/.cache)"},
     {"cache-size", 0, "SIZE",
      "cache size above which files that are not open are evicted (default 1GiB)"},
     {"uid", 0, "N", "owner of objects that have none (default: the user who mounts)"},
@@ -27,7 +28,7 @@ static const struct cli_option options[] = {
     {"no-watch", 0, NULL, "do not watch the bucket, so that it needs no change feed"},
     {"no-guess-content-type", 0, NULL, "do not set a file's content type from its extension"},
     {"lock-ttl", 0, "TIME", "how long this mount's locks outlive it if it dies (default 10s)"},
-    {"log", 0, "FILE", "where to log (default BUCKET.log in the cache directory)"},
+    {"log", 0, "FILE", "where to log (default: BUCKET.log in the cache directory)"},
 };
 enum { OPTION_COUNT = sizeof options / sizeof options[0] };
 _Static_assert((int)OPTION_COUNT <= (int)CLI_OPTIONS_MAX,

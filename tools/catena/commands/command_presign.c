@@ -18,7 +18,7 @@ enum { EXPIRES_DEFAULT_S = 3600 };
 static const struct cli_option options[] = {
     {"put", 0, NULL, "make a URL for storing the object instead of fetching it"},
     {"expires", 0, "TIME", "validity: 30m, 12h, at most 7d (default 1h)"},
-    {"endpoint", 0, "URL", "URL of the gateway; default: AWS_ENDPOINT_URL"},
+    {"endpoint", 0, "URL", "URL of the gateway; default: AWS_ENDPOINT_URL_S3, or AWS_ENDPOINT_URL"},
     S3_OPTION_REGION,
     S3_OPTION_ACCESS_KEY,
     S3_OPTION_CREDENTIALS,

@@ -78,7 +78,7 @@ const struct cli_command command_put = {
         "BUCKET/dir/ takes the\n"
         "file's name, unless the file is empty. When the command succeeds the object is on disk at "
         "every\n"
-        "replica; until then nothing of it is visible, and Ctrl-C leaves nothing.\n"
+        "serving replica; until then nothing of it is visible, and Ctrl-C leaves nothing.\n"
         "A file that changes while it is read is read again; if it keeps changing, nothing is "
         "stored.\n"
         "Exit status 4: the condition did not hold; 5: the outcome is unknown (check with stat).\n",
