@@ -84,7 +84,10 @@ completes() {
 }
 completes status st
 completes --if-none-match put --if-n
+completes unschedule snapshot un
+completes replicated health rep
 completes photos/ ls ph
+completes photos/ txn get ph
 completes photos/2024/ get photos/
 completes photos/2024/cat.jpg get photos/2024/
 "$root/usr/bin/catena" down --dir "$work/cluster" >/dev/null || complain "down"
