@@ -1,4 +1,4 @@
-/* What listings cost with 1,000 nodes. It prints the figures of docs/reference/limits.md. */
+/* What listings cost with 1,000 nodes. It prints the figures of README.md in this folder. */
 #include <stdio.h>
 
 #include "base/text.h"
