@@ -14,6 +14,13 @@ set_tests_properties(style_options PROPERTIES LABELS style TIMEOUT 300)
 add_test(NAME style_reference COMMAND ${CMAKE_SOURCE_DIR}/tools/reference/generate.py --check)
 set_tests_properties(style_reference PROPERTIES LABELS style TIMEOUT 300)
 
+# The pages describe all programs, so they can only be compared if all are built.
+if(TARGET catena-mount)
+  add_test(NAME style_option_pages
+           COMMAND ${CMAKE_SOURCE_DIR}/tools/reference/options.py --check --bin ${CMAKE_BINARY_DIR}/bin)
+  set_tests_properties(style_option_pages PROPERTIES LABELS style TIMEOUT 300)
+endif()
+
 # The linters, on the files that lint_exempt.txt does not list.
 foreach(linter exempt clang-tidy shellcheck ruff mypy analyzer)
   string(REPLACE - _ name style_lint_${linter})

@@ -130,23 +130,40 @@ fresh
 mkdir -p "$tree/base" && touch "$tree"/base/file_{1..33}.c
 ! (cd "$tree" && tests/style/files.sh >/dev/null 2>&1) || { echo "files.sh does not notice a crowded folder" && bad=1; }
 
-# options NAMES TEXT: a manual of two programs; catena-node's page has the names, cli.md the text.
+# program COMMANDS OPTION: a catena with these commands, each of which has that option.
+program() {
+    cat >"$tree/bin/catena" <<END
+#!/bin/sh
+printf 'usage: catena %s\n\nDo it.\n\n' "\$1"
+[ "\$1" != --help ] || printf '  %s  Do it\n' $1
+printf '\nOptions:\n'
+[ "\$1" = --help ] || echo '  $2'
+END
+    chmod +x "$tree/bin/catena"
+}
+# options TEXT: the manual says this about a program that has --force.
 options() {
-    fresh
-    mkdir -p "$tree/bin" "$tree/docs/man"
-    printf '%s\n' '#!/bin/sh' "echo '  --id ID  number'" >"$tree/bin/catena-node"
-    printf '%s\n' '#!/bin/sh' "echo '  mb  Make a bucket'" "echo '  -f, --force  now'" >"$tree/bin/catena"
-    chmod +x "$tree"/bin/*
-    printf '.It Fl -%s\n' $1 >"$tree/docs/man/catena-node.1"
-    printf '%s\n' '.It Cm mb Fl f' >"$tree/docs/man/catena.1"
-    printf '%s\n' '### catena mb' "$2" >"$tree/docs/reference/cli.md"
+    echo "$1" >"$tree/docs/guides/a.md"
     (cd "$tree" && tests/style/options.sh bin >/dev/null 2>&1)
 }
-options id '`--force`' || { echo "options.sh refuses a manual that is right" && bad=1; }
-! options other '`-f`' || { echo "options.sh does not notice an option that a manual page lacks" && bad=1; }
-! options 'id other' '`-f`' || { echo "options.sh does not notice an option that is gone" && bad=1; }
-! options id '' || { echo "options.sh does not notice an option that cli.md lacks" && bad=1; }
-! options id '`-f` `--now`' || { echo "options.sh does not notice an option of cli.md that is gone" && bad=1; }
+fresh
+mkdir -p "$tree"/{bin,docs/man,tools/reference,tools/packaging/etc}
+program mb '--force  now'
+options '`--force`' || { echo "options.sh refuses a manual that is right" && bad=1; }
+! options '`--now`' || { echo "options.sh does not notice an option that is gone" && bad=1; }
+! options '    catena mb --now' || { echo "options.sh does not notice such an option in an example" && bad=1; }
+
+generate() { "$here/tools/reference/options.py" --root "$tree" --bin "$tree/bin" "$@" 2>&1; }
+printf '%s\n\n' '# Commands' '@man catena' '## catena mb' '@help catena mb' >"$tree/tools/reference/cli.txt"
+printf '%s\n' '[a]' 'command = "catena mb"' 'head = "#"' 'active.force = "true"' >"$tree/tools/reference/examples.toml"
+{ generate && generate --check; } || { echo "options.py refuses the files that it has written" && bad=1; }
+program mb '--force  later'
+[ "$(generate --check | grep -c 'out of date')" = 3 ] || { echo "options.py does not notice a changed help" && bad=1; }
+! generate --check >/dev/null || { echo "options.py --check passes files that are out of date" && bad=1; }
+program mb '--now  now'
+! generate >/dev/null || { echo "options.py does not notice an example of an option that is gone" && bad=1; }
+program 'mb rb' '--force  now'
+! generate >/dev/null || { echo "options.py does not notice a command without a section" && bad=1; }
 
 plant headers_alone base/a.h 'size_t length;'
 plant banned wire/a.c 'int f(char *a) { return atoi(a); }'
