@@ -14,15 +14,15 @@ pages=$(ls ./*.md docs/*.md docs/*/*.md 2>/dev/null)
 cited() {
     local number
     for number in $(sources '*.c' '*.h' '*.md' '*.sh' | grep -v '^tests/style/' | xargs -r grep -ohP "$2" | grep -oE '[A-Z]*[0-9]+$' | sort -u); do
-        grep -qx "$number" <<<"$3" || complain "$1 $number is cited, but docs/ does not state it"
+        [[ $'\n'$3$'\n' == *$'\n'$number$'\n'* ]] || complain "$1 $number is cited, but docs/ does not state it"
     done
 }
 protocol=docs/internals/protocol.md
-cited "protocol rule" '\bR[1-9][0-9]?\b' "$(grep -oE '\*\*R[0-9]+\*\*' $protocol | tr -d '*')"
+cited "protocol rule" '\bR[1-9][0-9]{0,2}\b' "$(grep -oE '\*\*R[0-9]+\*\*' $protocol | tr -d '*')"
 cited "promise" '\((promise )?[SL][1-9][0-9]?(?=[,;)])' "$(grep -oE '\*\*[SL][0-9]+\*\*' $protocol | tr -d '*')"
 cited "case" '\bcases? [1-9][0-9]?\b(?!:)' "$(grep -oE '^\| [0-9]+ \|' $protocol | tr -d '| ')"
 [ ! -e docs/internals/decisions.md ] ||
-    cited "decision" '(\(|decisions? )D[1-9][0-9]?\b' "$(grep -oE '^### D[0-9]+' docs/internals/decisions.md | tr -d '# ')"
+    cited "decision" '(\(|decisions? )D[1-9][0-9]{0,2}\b' "$(grep -oE '^### D[0-9]+' docs/internals/decisions.md | tr -d '# ')"
 
 twice=$(grep -ohE '^### D[0-9]+' docs/internals/decisions.md 2>/dev/null | sort | uniq -d)
 [ -z "$twice" ] || complain "docs/internals/decisions.md: two decisions have one number: $twice"
@@ -32,14 +32,19 @@ unmerged=$(sources '*' | xargs -r grep -nIE '^(<<<<<<<|>>>>>>>) ')
 
 # As GitHub makes them: "## What runs where?" is #what-runs-where.
 headings() { sed -nE 's/^#+ //p' "$1" | tr 'A-Z' 'a-z' | sed -E 's/[^a-z0-9 _-]//g; s/ /-/g'; }
+declare -A headings_of
+has_heading() { # PAGE LINK
+    [ -n "${headings_of[$1]+known}" ] || headings_of[$1]=$'\n'$(headings "$1")$'\n'
+    [[ ${headings_of[$1]} == *$'\n'"${2#*#}"$'\n'* ]]
+}
 
 while IFS=: read -r file link; do
     case "$link" in http*) continue ;; esac
-    target=$(dirname "$file")/${link%%#*}
+    target=${file%/*}/${link%%#*}
     [ -n "${link%%#*}" ] || target=$file
     if [ ! -e "$target" ]; then
         complain "$file: the link to $link leads nowhere"
-    elif [[ $link == *#* ]] && ! headings "$target" | grep -x -- "${link#*#}" >/dev/null; then
+    elif [[ $link == *#* ]] && ! has_heading "$target" "$link"; then
         complain "$file: $target has no heading for $link"
     fi
 done < <({ ls ./*.md && sources '*.md'; } | xargs -r grep -oHE '\]\([^) ]+\)' | sed -E 's/:\]\(/:/; s/\)$//')
@@ -48,7 +53,7 @@ done < <({ ls ./*.md && sources '*.md'; } | xargs -r grep -oHE '\]\([^) ]+\)' | 
 while IFS=: read -r file link; do
     if [ ! -e "${link%%#*}" ]; then
         complain "$file: there is no ${link%%#*}"
-    elif [[ $link == *#* ]] && ! headings "${link%%#*}" | grep -x -- "${link#*#}" >/dev/null; then
+    elif [[ $link == *#* ]] && ! has_heading "${link%%#*}" "$link"; then
         complain "$file: ${link%%#*} has no heading for $link"
     fi
 done < <(sources '*' | grep -v '^tests/style/' | xargs -r grep -oHIE 'docs/[a-z0-9/-]+\.md(#[a-z0-9_-]+)?' | sort -u)

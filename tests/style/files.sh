@@ -25,11 +25,17 @@ done < <(sources '*.c' '*.h' '*.sh' '*.txt' '*.md' | grep -v '^tests/style/' |
 # CATENA_..., ends with the file's name, and no other header has it.
 guards=$(sources '*.h' | xargs -r grep -hE '^#ifndef CATENA_' | sort | uniq -d)
 [ -z "$guards" ] || complain "two headers have the same include guard: $guards"
+declare -A is_guarded
+while IFS=: read -r file guard; do
+    name=${file##*/}
+    name=${name//[.-]/_}
+    [[ $guard != *_"${name^^}" ]] || is_guarded[$file]=yes
+done < <(sources '*.h' | xargs -r grep -HE '^#define CATENA_[A-Z0-9_]*$')
 while read -r file; do
     name=${file##*/}
     name=${name//[.-]/_}
     name=${name^^}
-    grep -qE "^#define CATENA_([A-Z0-9_]*_)?$name\$" "$file" || [ "$file" = client/include/catena.h ] ||
+    [ -n "${is_guarded[$file]:-}" ] || [ "$file" = client/include/catena.h ] ||
         complain "$file: the include guard should be CATENA_..._$name"
 done < <(sources '*.h')
 

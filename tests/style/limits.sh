@@ -29,11 +29,16 @@ constants=$(sources '*.c' '*.h' | grep -v '^tests/' |
     xargs -r grep -ohE '(#define [A-Z0-9_]+ +|\b[A-Z][A-Z0-9_]+ = )[0-9(][0-9a-zA-Z ()*<+]*' |
     sed -E 's/^#define ([A-Z0-9_]+) +/\1 = /; s/([0-9])[uUlL]+/\1/g' | sort -u)
 
+declare -A values_of
+while read -r name _ value; do
+    [ -z "$name" ] || values_of[$name]+=${values_of[$name]:+$'\n'}$value
+done <<<"$constants"
+
 while IFS='|' read -r _ what limit name _; do
-    name=$(tr -d ' `' <<<"$name")
-    limit=$(sed -E 's/^ +| +$//g' <<<"$limit")
-    found=$(sed -nE "s/^$name = //p" <<<"$constants")
-    if [ "$(grep -c . <<<"$found")" -ne 1 ]; then
+    name=${name//[ \`]/}
+    read -r limit <<<"$limit"
+    found=${values_of[$name]:-}
+    if [[ -z $found || $found == *$'\n'* ]]; then
         echo "$page: the source should have one number for $name, and has: ${found:-none}"
         bad=1
         continue
