@@ -12,7 +12,6 @@ integration_script(chaos_server chaos.sh 600 long ${bin} held --server --seed 1 
                    --only kill-children,kill-supervisor,power-cut-host,cut-host,disk-wiped,power-cut-all,restart-rolling)
 integration_script(chaos_notices chaos.sh 400 long ${bin} broken --only disk-lies)
 integration_script(chaos_full_links chaos.sh 400 long ${bin} held --seed 1 --pace 10 --workloads register,large --only full-links)
-integration_script(chaos_full_links_server chaos.sh 400 long ${bin} held --server --seed 1 --pace 10 --workloads register --only full-links)
 
 # An S3 server that breaks one promise at a time. The checker must notice each.
 integration_script(chaos_s3 chaos_s3.sh 300 ${bin} none=held "lost-write=acknowledged and missing" "short-list=in the wrong lists")

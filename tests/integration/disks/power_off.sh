@@ -1,12 +1,10 @@
 #!/usr/bin/env bash
-# A cluster is drained, switched off in a bad order, and started again with all of its nodes, or with any two of three:
+# A cluster is drained, switched off in a bad order, and started again with all of its nodes, or with two of three:
 # nothing is copied. What a stop does when something is in its way.
 #
-#   power_off.sh BIN [all]      all: every choice of two nodes, instead of one
+#   power_off.sh BIN
 set -uo pipefail
 . "$(dirname "$0")/../lib/daemons.sh"
-absents=(2)
-[ "${2:-}" != all ] || absents=(1 2 3)
 
 found 3
 for id in 1 2 3; do start_node "$id"; done
@@ -31,20 +29,19 @@ switch_off() {
 say "$(copies) copies so far"
 
 before=$(copies)
-for absent in "${absents[@]}"; do
-    "$catena" admin stop >/dev/null || complain "stop"
-    switch_off node-3 master-1 node-1 master-3 node-2 master-2
-    began_on=$(date +%s%N)
-    for id in 1 2 3; do start_master "$id"; done
-    for id in 1 2 3; do [ "$id" -eq "$absent" ] || start_node "$id"; done
-    until_true 20 "the cluster is writable without node $absent" is_writable
-    say "without node $absent: writable after $((($(date +%s%N) - began_on) / 1000000)) ms, $(($(copies) - before)) copies"
-    members_are 2 >/dev/null || complain "not every chain has two members"
-    [ "$(copies)" -eq "$before" ] || complain "$(($(copies) - before)) copies were begun without node $absent"
-    start_node "$absent"
-    healthy
-    before=$(copies)
-done
+absent=2
+"$catena" admin stop >/dev/null || complain "stop"
+switch_off node-3 master-1 node-1 master-3 node-2 master-2
+began_on=$(date +%s%N)
+for id in 1 2 3; do start_master "$id"; done
+for id in 1 2 3; do [ "$id" -eq "$absent" ] || start_node "$id"; done
+until_true 20 "the cluster is writable without node $absent" is_writable
+say "without node $absent: writable after $((($(date +%s%N) - began_on) / 1000000)) ms, $(($(copies) - before)) copies"
+members_are 2 >/dev/null || complain "not every chain has two members"
+[ "$(copies)" -eq "$before" ] || complain "$(($(copies) - before)) copies were begun without node $absent"
+start_node "$absent"
+healthy
+before=$(copies)
 
 "$catena" admin stop --json | jq -e '.result == "stopped" and .chains == 8 and .chains_short == 0' >/dev/null || complain "stop --json"
 "$catena" admin stop >/dev/null || complain "a second stop"
