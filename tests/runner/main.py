@@ -2,23 +2,22 @@
 
 import argparse
 import contextlib
+import json
 import os
 import re
 import signal
 import subprocess
 import sys
-import tempfile
 import time
 from pathlib import Path
-from xml.etree import ElementTree
 
 import plan
+import tier
 import tree
-from tally import Result, Tally, load_results, read_expected, read_junit, save_results
+from tally import NOT_RUN, Result, Tally, follow, load_results, read_expected, save_results
 
 HERE = Path(__file__).resolve().parent
 REPOSITORY = HERE.parents[1]
-OUTPUT_BYTES = str(64 << 20)  # of a test's output that ctest keeps; a skip can be anywhere in it
 CHECK_OPTIONS = {"CK_DEFAULT_TIMEOUT": "30"}  # libcheck's own 4 s can pass in one fsync on a busy machine
 SANITIZER_OPTIONS = {
     "asan": {
@@ -31,21 +30,26 @@ SANITIZER_OPTIONS = {
         "CK_TIMEOUT_MULTIPLIER": "5",  # this sanitizer makes code many times slower
     },
 }
-# Lines of ctest that the summary replaces.
-NOISE = re.compile(
-    r"Test project|Internal ctest|Label Time|Total Test time|The following|Errors while|\d+% tests passed"
-    r"|\s*$|\s+(Start +)?\d+(:| - )|.*sec\*proc"
-)
+# What tools/quickstart tells its user to export. No test may find that cluster.
+USERS_CLUSTER = ("CATENA_MASTERS", "AWS_ENDPOINT_URL", "AWS_REGION", "AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY")
+SYSTEM_PYTHON = Path("/usr/bin/python3")
+# The kernel shares the CPUs among sessions before it looks at a process's policy, so the build's session must yield too.
+WHEN_IDLE = ["sh", "-c", 'echo 19 >/proc/self/autogroup; exec chrt --idle 0 "$@"', "sh"]
 
 
 def clock(seconds):
     return f"{int(seconds) // 60}:{int(seconds) % 60:02}"
 
 
+def is_debian_12():
+    path = Path("/etc/os-release")
+    return path.exists() and "VERSION_CODENAME=bookworm" in path.read_text().splitlines()
+
+
 @contextlib.contextmanager
 def process(command, **options):
     """A child process that does not outlive the block."""
-    with subprocess.Popen(command, stdin=subprocess.DEVNULL, stderr=subprocess.STDOUT, errors="replace", **options) as child:
+    with subprocess.Popen(command, stdin=subprocess.DEVNULL, stderr=subprocess.STDOUT, **options) as child:
         try:
             yield child
         finally:
@@ -57,6 +61,10 @@ class Run:
         self.source, self.cores, self.tally = source, cores, tally
         self.began = time.monotonic()
         self.summary = []
+        # Warnings are errors where they are for tools/quickstart, whose objects are then used again.
+        self.settings = ["-DCATENA_TESTS=ON", f"-DCATENA_WERROR={'ON' if tally.is_strict or is_debian_12() else 'OFF'}"]
+        self.configured = {}  # preset: whether it succeeded
+        self.journal = None  # of the release tier
 
     def say(self, text):
         print(f"\n[{clock(time.monotonic() - self.began)}] {text}", flush=True)
@@ -70,72 +78,139 @@ class Run:
     def quietly(self, *command):
         """Whether it succeeded. Its output is shown only if it did not."""
         with process(command, cwd=self.source, stdout=subprocess.PIPE) as child:
-            lines = child.communicate()[0].splitlines()
+            lines = child.communicate()[0].decode(errors="replace").splitlines()
         if child.returncode != 0:
             first = next((i for i, line in enumerate(lines) if re.search("error:|FAILED|Error", line)), max(0, len(lines) - 20))
             print("\n".join(lines[first : first + 100]), flush=True)
         return child.returncode == 0
 
-    def configure(self, preset, steps):
-        """The command that builds what the steps need, or None if the tree cannot be configured."""
-        if not self.quietly("cmake", "--preset", preset, "-DCATENA_TESTS=ON", "-DCATENA_WERROR=ON"):
-            return None
-        build = self.directory(preset)
-        tests = [test for step in steps for test in tree.tests_of(build, step.selection)]
-        targets = tree.targets_for(build, tests, any(step.compiles_everything for step in steps))
-        if targets is None:
-            return ["cmake", "--build", "--preset", preset, "-j", str(self.cores)]
-        return ["ninja", "-C", build, "-j", str(self.cores), *(targets or ["build.ninja"])]
+    def configure(self, preset):
+        if preset not in self.configured:
+            self.configured[preset] = self.quietly("cmake", "--preset", preset, *self.settings)
+        return self.configured[preset]
 
-    def build(self, preset, command):
+    def targets(self, step):
+        """What Ninja has to build for the step, or None if its tree cannot be configured."""
+        if not self.configure(step.preset):
+            return None
+        build = self.directory(step.preset)
+        presets = json.loads((self.source / "CMakePresets.json").read_text()).get("buildPresets", [])
+        default = next((each["targets"] for each in presets if each["name"] == step.preset and "targets" in each), ["all"])
+        return tree.targets_for(build, tree.tests_of(build, step.selection), step.compiles_everything, default)
+
+    def ninja(self, preset, targets):
+        return ["ninja", "-C", self.directory(preset), "-j", str(self.cores), *targets]
+
+    def build(self, preset, targets):
+        if targets == []:
+            return True
         self.say(f"build: {preset}")
         since = time.monotonic()
-        is_built = command is not None and self.quietly(*command)
+        is_built = targets is not None and self.quietly(*self.ninja(preset, targets))
         self.note(since, f"build {preset}{'' if is_built else ': FAILED'}")
         if not is_built:
             self.tally.results.append(Result("build", preset, failure="its tests did not run"))
         return is_built
 
-    def build_when_idle(self, command):
-        """Builds on CPU time that the running tests leave unused, until the block ends."""
-        if command is None or command[0] != "ninja":  # cmake would not pass the signal on
-            return contextlib.nullcontext()
-        return process(["chrt", "--idle", "0", *command], stdout=subprocess.DEVNULL)
+    def build_when_idle(self, preset, targets):
+        """Builds on CPU time that others leave unused, until the block ends. An error shows when the build is repeated."""
+        return process([*WHEN_IDLE, *self.ninja(preset, targets)], stdout=subprocess.DEVNULL, start_new_session=True)
+
+    def install(self, sections):
+        """Whether these sections of tools/packages are installed. In a new checkout the product is built meanwhile."""
+        def has(section):
+            return subprocess.run([self.source / "tools/install-packages", section], check=False).returncode == 0
+
+        with contextlib.ExitStack() as background:
+            is_new = not (self.directory("release") / "build.ninja").exists()
+            if is_new and has("build") and self.quietly("cmake", "--preset", "release", *self.settings, "-DCATENA_TESTS=OFF"):
+                background.enter_context(self.build_when_idle("release", ["all"]))
+            return all(has(section) for section in sorted(sections))
+
+    def environment(self, preset):
+        variables = CHECK_OPTIONS | os.environ | SANITIZER_OPTIONS.get(preset, {}) | {"PYTHONDONTWRITEBYTECODE": "1"}
+        if SYSTEM_PYTHON.exists():  # the one that has the packages of tools/packages, also where PATH prefers another
+            link = self.directory(preset) / "python/python3"
+            link.parent.mkdir(exist_ok=True)
+            with contextlib.suppress(FileExistsError):
+                link.symlink_to(SYSTEM_PYTHON)
+            variables["PATH"] = f"{link.parent}:{variables['PATH']}"
+        return {name: value for name, value in variables.items() if name not in USERS_CLUSTER}
 
     def test(self, step):
         self.say(f"tests: {step.title}")
         since = time.monotonic()
-        with tempfile.TemporaryDirectory() as scratch:
-            junit = Path(scratch, "results.xml")
-            command = ["ctest", *step.selection.split(), "-j", str(step.parallel(self.cores)), "--output-on-failure", "--no-tests=error"]
-            command += ["--output-junit", junit, "--test-output-size-passed", OUTPUT_BYTES, "--test-output-size-failed", OUTPUT_BYTES]
-            environment = CHECK_OPTIONS | os.environ | SANITIZER_OPTIONS.get(step.preset, {})
-            with process(command, cwd=self.directory(step.preset), env=environment, stdout=subprocess.PIPE) as ctest:
-                for line in ctest.stdout:
-                    if not NOISE.match(line):
-                        print(line, end="", flush=True)
-                ctest.wait()
-            try:
-                results = read_junit(step.title, junit)
-            except (OSError, ElementTree.ParseError):
-                results = []
+        build, results = self.directory(step.preset), []
+        command = ["ctest", *step.selection.split(), "-j", str(step.parallel(self.cores)), "--verbose", "--no-tests=error"]
+        with process(command, cwd=build, env=self.environment(step.preset), stdout=subprocess.PIPE) as ctest:
+            for result, line, output in follow(step.title, (line.decode(errors="replace") for line in ctest.stdout)):
+                print(line + (output if result.failure else ""), end="", flush=True)
+                results.append(result)
+                if self.journal:
+                    self.journal.record(step.preset, result)
+            ctest.wait()
+        ended = {result.name for result in results}
+        results += [Result(step.title, name, failure=NOT_RUN) for name in tree.tests_of(build, step.selection) if name not in ended]
         if not results or (ctest.returncode != 0 and not any(result.failure for result in results)):
             results.append(Result(step.title, "ctest", failure=f"it found no tests or did not finish, status {ctest.returncode}"))
-        self.tally.results += results
+        if not self.journal:
+            self.tally.results += results
         self.note(since, f"{step.title}: {self.tally.line(results)}")
 
     def perform(self, steps):
-        """One tree after the other. While the tests of one tree wait, the following trees are built."""
-        by_preset = {step.preset: [other for other in steps if other.preset == step.preset] for step in steps}
-        builds = {preset: self.configure(preset, its_steps) for preset, its_steps in by_preset.items()}
-        for preset, its_steps in by_preset.items():
-            if not self.build(preset, builds.pop(preset)):
+        """One step after the other. What the later steps need is built on the CPU time that the tests leave unused."""
+        due = [(step, self.targets(step)) for step in steps]
+        built = {step.preset: set() for step in steps}
+
+        def missing(preset, targets):
+            return [] if "all" in built[preset] else [target for target in dict.fromkeys(targets) if target not in built[preset]]
+
+        while due:
+            step, targets = due.pop(0)
+            if not self.build(step.preset, targets and missing(step.preset, targets)):
+                due = [(other, its_targets) for other, its_targets in due if other.preset != step.preset]
                 continue
+            built[step.preset].update(targets)
             with contextlib.ExitStack() as background:
-                for command in builds.values():
-                    background.enter_context(self.build_when_idle(command))
-                for step in its_steps:
-                    self.test(step)
+                for preset in [] if step.parallel is plan.alone else built:
+                    if later := missing(preset, [target for other, its in due if other.preset == preset for target in its or []]):
+                        background.enter_context(self.build_when_idle(preset, later))
+                self.test(step)
+
+    def configured_tree(self, preset):
+        if not self.configure(preset):
+            raise tier.Refused(f"cmake cannot configure the preset {preset}; its output is above.")
+        return self.directory(preset)
+
+    def choose_release(self, parts, seed):
+        """{name of a part: {test: its step}}"""
+        self.settings.append(f"-DCATENA_SAMPLE_SEED={seed}")
+        return {name: tier.choose(part, self.configured_tree, seed) for name, part in parts.items()}
+
+    def perform_release(self, parts, seed):
+        """Runs what has not passed on this commit yet, and counts the results of all sittings."""
+        self.journal = journal = tier.Journal(self.source, seed)
+        chosen = self.choose_release(parts, seed)
+        tests = {test: step for of_part in chosen.values() for test, step in of_part.items()}
+        due = {test: step for test, step in tests.items() if not self.tally.is_settled(journal.outcome(test))}
+        self.say(f"release tier of commit {journal.commit[:12]}, seed {seed}: {len(due)} of {len(tests)} tests are left to run")
+        self.perform(tier.batches(due, self.cores))
+        journal.check_checkout()
+        self.tally.results += map(journal.outcome, tests)
+        self.summary.append(f"\ncommit {journal.commit}, seed {seed}, all sittings:")
+        for name, of_part in chosen.items():
+            results = list(map(journal.outcome, of_part))
+            self.summary.append(f"  {name:14} {self.tally.line(results)}")
+            if not any(result.has_run() for result in results):
+                self.tally.results.append(Result("part", name, failure="all of its tests were skipped"))
+
+    def list_tests(self, steps):
+        for step in steps:
+            print(f"{step.title}:", *tree.tests_of(self.configured_tree(step.preset), step.selection))
+
+    def list_release(self, parts, seed):
+        for name, tests in self.choose_release(parts, seed).items():
+            print(f"{name}:", *(test.name if test.preset == "release" else f"{test.name}({test.preset})" for test in tests))
 
     def include(self, path):
         results = load_results(path)
@@ -151,16 +226,21 @@ class Run:
 def parse_arguments(arguments=None):
     parser = argparse.ArgumentParser(
         prog="tests/run",
-        description="Installs missing packages (tools/packages), builds, and runs the tests. Without options it runs the tests "
-        "of the release build, in under 20 minutes on two cores. The last line is 'N passed, N failed, N skipped'.",
+        description="Installs missing packages (tools/packages), builds, and runs the tests. Without options it makes one build "
+        "and tests every layer, in about 12 minutes on two cores. The last line is 'N passed, N failed, N skipped'.",
         epilog="One test: ctest --test-dir build -R NAME --output-on-failure. More in docs/internals/testing.md.",
     )
     mode = parser.add_mutually_exclusive_group()
-    mode.add_argument("--quick", action="store_true", help="one build, style and unit tests")
+    mode.add_argument("--quick", action="store_true", help="only the style checks and unit tests of the default run")
+    mode.add_argument("--rest", action="store_true", help="what .ci/run adds to the default run: slower tests, and --sanitizers")
     mode.add_argument("--sanitizers", action="store_true", help="the tests under the thread and address sanitizers, and the fuzz targets")
+    mode.add_argument("--release", nargs="*", choices=plan.PARTS, metavar="PART",
+                      help="a sample of every part of --long, or of these, in about two hours; needs a clean checkout, and resumes")
     mode.add_argument("--long", nargs="*", choices=plan.PARTS, metavar="PART",
-                      help="these parts of the long tests, each under an hour; without names, the default run, --sanitizers and every part")
+                      help="these parts of the long tests, each under an hour; without names, the default run, --rest and every part")
     mode.add_argument("--list-parts", action="store_true", help="list the parts of --long")
+    parser.add_argument("--list", action="store_true", help="only name the tests that would run")
+    parser.add_argument("--seed", type=int, metavar="N", help="chooses the sample of --release (default: from the version)")
     parser.add_argument("--strict", action="store_true", help="fail on a skip that tests/runner/expected_skips.txt does not list")
     parser.add_argument("--save", type=Path, metavar="FILE", help="also write the results to this file")
     parser.add_argument("--include", type=Path, metavar="FILE", help="also count the results that an earlier run saved there")
@@ -168,6 +248,8 @@ def parse_arguments(arguments=None):
     options = parser.parse_args(arguments)
     if options.jobs < 1:
         parser.error("--jobs must be at least 1")
+    if options.seed is not None and (options.release is None or not 1 <= options.seed <= 999999):
+        parser.error("--seed belongs to --release, and must be from 1 to 999999")
     return options
 
 
@@ -177,9 +259,11 @@ def first_steps(options):
         return plan.QUICK
     if options.sanitizers:
         return plan.SANITIZERS
+    if options.rest:
+        return plan.SLOWER + plan.SANITIZERS
     if options.long is None:
         return plan.DEFAULT
-    return [] if options.long else plan.DEFAULT + plan.SANITIZERS
+    return [] if options.long else plan.DEFAULT + plan.SLOWER + plan.SANITIZERS
 
 
 def main():
@@ -188,17 +272,21 @@ def main():
         for name, part in plan.PARTS.items():
             print(f"{name:14} {part.minutes:2} min  {part.summary}")
         return 0
-    parts = [] if options.long is None else [plan.PARTS[name] for name in options.long or plan.PARTS]
+    names = options.long if options.release is None else options.release
+    parts = {} if names is None else {name: plan.PARTS[name] for name in names or plan.PARTS}
     signal.signal(signal.SIGTERM, signal.default_int_handler)
-    for section in sorted({"test"} | {part.packages for part in parts}):
-        if subprocess.run([REPOSITORY / "tools/install-packages", section], check=False).returncode != 0:
-            return 1
     run = Run(REPOSITORY, options.jobs, Tally(read_expected(HERE / "expected_skips.txt"), options.strict))
+    if not options.list and not run.install({"test"}.union(*(part.packages for part in parts.values()))):
+        return 1
     if options.include:
         run.include(options.include)
-    run.perform(first_steps(options))
-    for part in parts:
-        run.perform(part.steps)
+    if options.release is not None:
+        (run.list_release if options.list else run.perform_release)(parts, options.seed or tier.seed_of_version(REPOSITORY))
+    else:
+        for steps in [first_steps(options), *(part.steps for part in parts.values())]:
+            (run.list_tests if options.list else run.perform)(steps)
+    if options.list:
+        return 0
     if options.save:
         save_results(run.tally.results, options.save)
     return run.finish()
@@ -207,5 +295,7 @@ def main():
 if __name__ == "__main__":
     try:
         sys.exit(main())
+    except tier.Refused as refusal:
+        sys.exit(f"tests/run: {refusal}")
     except KeyboardInterrupt:
         sys.exit(130)

@@ -1,7 +1,11 @@
-"""What tests/run runs: the steps of the default run, of --quick, of --sanitizers, and of each part of --long."""
+"""What tests/run runs: the steps of each of its modes, and what the release tier takes from each part of --long."""
 
 from collections.abc import Callable
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
+
+
+def none_wait(cores):
+    return cores
 
 
 @dataclass(frozen=True)
@@ -11,8 +15,9 @@ class Step:
     title: str
     preset: str
     selection: str  # options of ctest, separated by spaces
-    parallel: Callable[[int], int] = lambda cores: cores  # how many tests run at a time
+    parallel: Callable[[int], int] = none_wait  # how many tests run at a time
     compiles_everything: bool = False  # every source file, to get this compiler's warnings
+    sample: int | None = None  # in the release tier: only this many of the tests, chosen by the seed
 
 
 @dataclass(frozen=True)
@@ -22,7 +27,8 @@ class Part:
     minutes: int
     summary: str
     steps: list[Step]
-    packages: str = "test"  # a section of tools/packages
+    release: list[Step]  # a few minutes of it: some of its tests, and short versions from tests/integration/sampled
+    packages: tuple[str, ...] = ()  # sections of tools/packages, besides "test"
 
 
 def few_wait(cores):
@@ -38,6 +44,7 @@ def most_wait(cores):
 
 
 def alone(cores):
+    """Nothing is built meanwhile either."""
     return 1
 
 
@@ -49,8 +56,8 @@ def all_three(cores):
 SLOW_ASAN = (
     "^(test_kv_(.*journal|outdated|divided|full_disk|torn|values_(collect|counts))|test_(cl|raft)_random"
     "|cm_(command|jobs|keys|moves|old_copies|patience|walk)|base_map|gw_lifecycle_scan|placement_rebalance"
-    "|chain_(catch_up|difference|jobs|join_disks|multi_faults|multipart|quota|random|rescue|split|sums)"
-    "|chain_(chunk_repair|join|locks|old_copies|reconfigure)|cm_(bucket_snapshots|placement|publish)"
+    "|chain_(catch_up|difference|jobs|join_disks|multi_faults|multipart|quota|random|sums)"
+    "|chain_(join|locks|old_copies|reconfigure)|cm_(bucket_snapshots|placement|publish)"
     "|test_(codec|rebuild|directory_lock|kv_journal_held)|sim_check_linear|sim_seed_.+)$"
 )
 SLOW_TSAN = (
@@ -59,12 +66,34 @@ SLOW_TSAN = (
     "|(ranges|rebuild|rocksdb|rotten|values|values_crash)_journal)$"
 )
 
-QUICK = [Step("style and unit", "release", "-L ^(style|unit)$ -LE ^long$", compiles_everything=True)]
+# The default run has 12 minutes with its build, which takes about half of them. So it leaves the slowest checks and
+# suites to --rest, and names its tests of real processes: one or two for each subject.
+SLOW = (
+    "^(style_(lint_.*|format|planted|self_test)|runner|long_parts|model_.*|plan_(enumerate|walk)|sim_worlds_.*"
+    "|cm_(publish|walk)|chain_random|test_(cl_random|recovery|directory_lock)"
+    "|test_kv_(.*_journal|divided|full_disk|outdated|ranges|torn|values_(collect|counts)))$"
+)
+FIRST_PROCESSES = (
+    "^(chaos|any_replica|grow_drain|peers_form|manual_readme|library|cli|versions|tls|coding_basic|mount"
+    "|s3_(buckets|features|atomic|sweep)|admin_api|full_disk|scrub|recovery_alone|salvage_cluster)$"
+)
+MEASURING = "^(must_show_race|overload_sample)$"  # they need an idle machine
+IN_PROCESS = "-LE ^(integration|long|fuzz)$"
+PROCESSES = "-L ^integration$ -LE ^long$"
 
+QUICK = [Step("style and unit", "release", f"-L ^(style|unit)$ -LE ^long$ -E {SLOW}", few_wait)]
+
+# Real processes come first, because they mostly wait: the programs of the other tests are built meanwhile.
 DEFAULT = [
-    Step("style", "release", "-L ^style$ -LE ^long$", compiles_everything=True),
-    Step("unit, scenario and simulation", "release", "-LE ^(style|integration|long|fuzz)$", few_wait),
-    Step("integration", "release", "-L ^integration$ -LE ^long$", most_wait),
+    Step("real processes", "release", f"{PROCESSES} -R {FIRST_PROCESSES}", most_wait),
+    Step("style, unit, scenario and simulation", "release", f"{IN_PROCESS} -E {SLOW}", few_wait),
+]
+
+# With the default run, every test of the release tree that is not long.
+SLOWER = [
+    Step("more real processes", "release", f"{PROCESSES} -E {FIRST_PROCESSES}|{MEASURING}", most_wait),
+    Step("real processes on an idle machine", "release", f"{PROCESSES} -R {MEASURING}", alone),
+    Step("linters, models and slower suites", "release", f"{IN_PROCESS} -R {SLOW}", few_wait, compiles_everything=True),
 ]
 
 # Two more trees serve a second compiler and three sanitizers. Fuzz targets run where the address sanitizer watches them.
@@ -75,93 +104,142 @@ SANITIZERS = [
     Step("address and undefined-behaviour sanitizers", "asan", f"-LE ^(style|integration|long|model)$ -E {SLOW_ASAN}", few_wait),
 ]
 
-SOAKS = "^(chaos_(long|pairs|campaign|bank|coding)|mount_model_long)_"
+SOAKS = "chaos_(long|pairs|campaign|bank|coding)_.*|mount_model_long_.*"
 
 
-def integration(minutes, summary, folders, parallel, packages="test"):
-    """The long tests of these folders of tests/integration, except the soak tests."""
-    selection = f"-L ^long$ -L ^({'|'.join(folders)})$ -E {SOAKS}"
-    return Part(minutes, summary, [Step(f"long tests of {', '.join(folders)}", "release", selection, parallel)], packages)
+def named(tests, parallel, preset="release"):
+    """For the release tier: these tests, always."""
+    return Step("", preset, f"-R ^({tests})$", parallel)
 
 
-def platform(minutes, summary, tests):
+def some(count, step, leaving_out=None):
+    """For the release tier: this many tests of the step."""
+    return replace(step, sample=count, selection=step.selection + (f" -E ^({leaving_out})$" if leaving_out else ""))
+
+
+def long_tests(folders, parallel):
+    """The long tests of these folders of tests/integration."""
+    return Step(f"long tests of {folders.replace('|', ', ')}", "release", f"-L ^long$ -L ^({folders})$", parallel)
+
+
+def integration(minutes, summary, step, release, packages=()):
+    """The soak tests have parts of their own."""
+    return Part(minutes, summary, [some(None, step, SOAKS)], release, packages)
+
+
+def platform(minutes, summary, tests, for_release):
     """Tests of tests/integration/platforms. They build trees of their own, on all cores."""
-    return Part(minutes, summary, [Step(summary, "release", f"-R ^platform_({tests})$", alone)], "platforms")
+    step = Step(summary, "release", f"-R ^platform_({tests})$", alone)
+    return Part(minutes, summary, [step], [named(f"platform_{for_release}", alone)], ("platforms",))
 
 
-def soak(number):
-    step = Step(f"soak {number}", "release", f"-R {SOAKS}{number}$", all_three)
-    return Part(48, "catena-chaos with single faults, pairs and events; random operations on mounts", [step])
+def soak(number, for_release):
+    step = Step(f"soak {number}", "release", f"-R ^(chaos_(long|pairs|campaign)|mount_model_long)_{number}$", all_three)
+    summary = "catena-chaos with single faults, pairs and events; random operations on mounts"
+    return Part(48, summary, [step], [named(f"({for_release})_sampled", all_three)])
 
 
-def disk_sweep(minutes, summary, tests):
+def disk_sweep(minutes, summary, tests, for_release):
     """Tests of tests/integration/disks/sweep. Each runs several cells at a time."""
-    return Part(minutes, f"the disk fault sweep: {summary}", [Step(f"disk faults {summary}", "release", f"-R ^disk_sweep_({tests})$", alone)])
+    step = Step(f"disk faults {summary}", "release", f"-R ^disk_sweep_({tests})$", alone)
+    return Part(minutes, f"the disk fault sweep: {summary}", [step], [named(f"disk_sweep_({for_release})_sampled", alone)])
 
 
-def stop_sweep(summary, test):
-    """Half of tests/integration/peers/sweep/stop_order.sh. It runs several cells at a time."""
-    return Part(55, f"the sweep of stop orders: {summary}", [Step(summary, "release", f"-R ^stop_order_{test}$", alone)])
+def host_sweep(minutes, summary, test):
+    """A test of tests/integration/peers/sweep. It runs several cells at a time."""
+    return Part(minutes, summary, [Step(summary, "release", f"-R ^{test}$", alone)], [named(f"{test}_sampled", alone)])
 
 
 def planted(number, *others):
     step = Step(f"planted bugs {number}", "planted", f"-R ^({'|'.join([f'planted_all_{number}', *others])})$", alone)
-    return Part(35, "the random suites hunt a third of the planted bugs", [step])
+    return Part(35, "the random suites hunt a third of the planted bugs", [step], [named("planted_sampled|long_parts", alone, "planted")])
 
 
+def sanitizer(minutes, preset, name, slow, unit_label, process_labels):
+    suites = Step(f"slow suites under the {name}", preset, f"-R {slow}")
+    units = Step(f"long unit tests under the {name}", preset, f"-L ^{unit_label}$ -L ^long$")
+    processes = Step(f"real processes under the {name}", preset, f"-L ^integration$ -LE ^({process_labels})$")
+    # Those that are left out build an earlier release, or take many minutes under a sanitizer.
+    release = [some(4, suites), some(4, processes, "released_.*|key_policies|install|s3_(protocol|gateway|clients.*)|cli(_files)?|tree_roundtrip")]
+    return Part(minutes, f"slow suites and real processes under the {name}", [suites, units, processes], release)
+
+
+CLUSTER = long_tests("cli|cluster|copies|library|tls", half_wait)
+PEERS = long_tests("peers", half_wait)
+MANUAL = long_tests("manual", half_wait)
+FAULTS = long_tests("chaos|disks|salvage", half_wait)
+S3 = long_tests("s3", few_wait)
+MOUNT = long_tests("mount", few_wait)
+CODING = long_tests("coding", few_wait)
+MODELS = Step("large models and scenarios", "release", "-L ^long$ -L ^(model|scenario)$")
+CLANG = Step("clang", "clang", "-L ^(unit|fuzz)$ -LE ^long$", compiles_everything=True)
+
+# The samples of the release tier leave out the tests that take more than about five minutes each.
 PARTS = {
-    "cluster": integration(35, "failover, commands, copies, the library, TLS", ["cli", "cluster", "copies", "library", "tls"], half_wait),
-    "peers": integration(10, "hosts that form, join and grow a cluster, in network namespaces", ["peers"], half_wait),
-    "hosts-1": stop_sweep("the first host is shut down", "clean"),
-    "hosts-2": stop_sweep("the first host is killed; hosts that stop together; five hosts", "other"),
-    "hosts-3": Part(10, "the sweep of disk states at boot", [Step("disk states", "release", "-R ^disk_states$", alone)]),
-    "overload": integration(30, "full links, disks and CPUs under every kind of load", ["overload"], alone),
-    "faults": integration(15, "full and corrupt disks; the checks of catena-chaos", ["chaos", "disks", "salvage"], half_wait),
-    "disks-1": disk_sweep(30, "on one of three hosts, before a start", "one_start"),
-    "disks-2": disk_sweep(45, "on one of three hosts, while it runs", "one_running"),
-    "disks-3": disk_sweep(35, "on all three hosts, before a start", "all_start"),
-    "disks-4": disk_sweep(50, "on all three hosts, while they run", "all_running"),
-    "disks-5": disk_sweep(50, "on the only host; samples on btrfs and XFS", "only_start|only_running|btrfs|xfs"),
-    "s3": integration(38, "all S3 clients; the sweep of rules; the gateway under load and while nodes are killed", ["s3"], few_wait),
-    "mount": integration(35, "real programs, failures and random trees on mounts", ["mount"], few_wait),
-    "containers": integration(30, "the container image, the Compose files and the Helm chart", ["containers"], alone, "containers"),
-    "releases": integration(25, "Debian packages, benchmarks, upgrades from every release", ["release"], few_wait, "bench"),
-    "systems": platform(20, "the units under systemd; tools/quickstart on Debian 13", "systemd|debian_13"),
-    "newest": platform(20, "unit tests with the newest gcc, RocksDB and nng", "newest"),
-    "arm64": platform(40, "unit tests for arm64 under qemu-user", "arm64"),
-    "sim": Part(40, "an hour of simulated clusters; determinism across compilers", [Step("simulator", "release", "-L ^long$ -R ^sim_")]),
+    "cluster": integration(35, "failover, commands, copies, the library, TLS", CLUSTER, [
+        named("copy_sweep_sampled_[0-9]|cli_mirror_sites_events", half_wait),
+        some(13, CLUSTER, "copy_sweep_all|versions_million|tree_roundtrip_full|cli_import_servers|library_many_forks|busy_restart"),
+    ]),
+    "peers": integration(10, "hosts that form, join and grow a cluster, in network namespaces", PEERS, [some(5, PEERS)]),
+    "manual": integration(10, "the procedures of the manual, as they are printed", MANUAL, [MANUAL]),
+    "hosts-1": host_sweep(55, "the sweep of stop orders: the first host is shut down", "stop_order_clean"),
+    "hosts-2": host_sweep(55, "the sweep of stop orders: the first host is killed; hosts that stop together; five hosts", "stop_order_other"),
+    "hosts-3": host_sweep(10, "the sweep of disk states at boot", "disk_states"),
+    "overload": integration(30, "full links, disks and CPUs under every kind of load", long_tests("overload", alone), [
+        named("overload_sampled", alone),
+    ]),
+    "faults": integration(15, "full and corrupt disks; the checks of catena-chaos", FAULTS, [some(10, FAULTS, SOAKS)]),
+    "disks-1": disk_sweep(30, "on one of three hosts, before a start", "one_start", "one"),
+    "disks-2": disk_sweep(45, "on one of three hosts, while it runs", "one_running", "one"),
+    "disks-3": disk_sweep(35, "on all three hosts, before a start", "all_start", "all"),
+    "disks-4": disk_sweep(50, "on all three hosts, while they run", "all_running", "all"),
+    "disks-5": disk_sweep(50, "on the only host; samples on btrfs and XFS", "only_start|only_running|btrfs|xfs", "only|btrfs|xfs"),
+    "s3": integration(38, "all S3 clients; the sweep of rules; the gateway under load and while nodes are killed", S3, [
+        named("s3_sweep_sampled_[0-9]", few_wait),
+        some(6, S3, "s3_(sweep_all|clients_all|memory|many_uploads|copy_5gb|atomic_long|terraform)|console|sts_iceberg"),
+    ]),
+    "mount": integration(35, "real programs, failures and random trees on mounts", MOUNT, [
+        named("tree_model_sampled", few_wait),
+        some(2, MOUNT, f"{SOAKS}|mount_(programs|times)|tree_model_many"),
+    ]),
+    "containers": integration(30, "the container image, the Compose files and the Helm chart", long_tests("containers", alone), [
+        named("container_(run|compose_three_containers|chart_values)", alone),
+    ], ("containers",)),
+    "releases": integration(38, "what a release consists of, benchmarks, upgrades from every release", long_tests("release", few_wait), [
+        named("packages|release_artifacts", alone),
+        Step("", "release", "-L ^long$ -R ^released_cluster_", few_wait, sample=1),
+        Step("", "release", "-L ^long$ -R ^bench_(mixed|transactions|shapes|coding)$", few_wait, sample=1),
+    ], ("bench", "release", "platforms", "containers")),
+    "systems": platform(20, "the units under systemd; tools/quickstart on Debian 13", "systemd|debian_13", "systemd"),
+    "newest": platform(20, "unit tests with the newest gcc, RocksDB and nng", "newest", "newest_sampled"),
+    "arm64": platform(40, "unit tests for arm64 under qemu-user", "arm64", "arm64_sampled"),
+    "sim": Part(40, "an hour of simulated clusters; determinism across compilers", [
+        Step("simulator", "release", "-L ^long$ -LE ^sampled$ -R ^sim_"),
+    ], [named("sim_(corrupt_)?sampled", none_wait)]),
     "models": Part(20, "exhaustive models and scenarios with larger bounds", [
-        Step("large models and scenarios", "release", "-L ^long$ -L ^(model|scenario)$"),
+        MODELS,
         Step("models under the address sanitizer", "asan", "-L ^model$ -LE ^long$"),
-    ]),
-    "asan": Part(35, "slow suites and real processes under the address sanitizer", [
-        Step("slow suites under the address sanitizer", "asan", f"-R {SLOW_ASAN}"),
-        Step("long unit tests under the address sanitizer", "asan", "-L ^unit$ -L ^long$"),
-        Step("real processes under the address sanitizer", "asan", "-L ^integration$ -LE ^long$"),
-    ]),
-    "tsan": Part(45, "slow suites and real processes under the thread sanitizer", [
-        Step("slow suites under the thread sanitizer", "tsan", f"-R {SLOW_TSAN}"),
-        Step("long unit tests under the thread sanitizer", "tsan", "-L ^threaded$ -L ^long$"),
-        Step("real processes under the thread sanitizer", "tsan", "-L ^integration$ -LE ^(long|threaded)$"),
-    ]),
+    ], [some(4, MODELS, "model_long_.*")]),
+    "asan": sanitizer(35, "asan", "address sanitizer", SLOW_ASAN, "unit", "long"),
+    "tsan": sanitizer(45, "tsan", "thread sanitizer", SLOW_TSAN, "threaded", "long|threaded"),
     "clang": Part(35, "unit tests as clang optimizes them; libFuzzer; the static analyzer; headers", [
-        Step("clang", "clang", "-L ^(unit|fuzz)$ -LE ^long$", compiles_everything=True),
+        CLANG,
         Step("libFuzzer and slow style checks", "release", "-R ^(libfuzzer|style_lint_analyzer|style_headers_alone)$", alone),
-    ]),
+    ], [some(20, CLANG), named("style_headers_alone", none_wait)]),
     "planted-1": planted(1, "planted_quick", "long_parts"),
     "planted-2": planted(2),
     "planted-3": planted(3),
     "planted-chaos": Part(45, "catena-chaos has to notice bugs that are planted in real processes", [
-        Step("planted bugs in real processes", "planted", "-R ^planted_chaos_", all_three),
-    ]),
+        Step("planted bugs in real processes", "planted", "-R ^planted_chaos_all_", all_three),
+    ], [named("planted_chaos_sampled_[0-9]", all_three, "planted")]),
     "bank": Part(48, "transactions and snapshots under pairs of faults, and during splits", [
-        Step("the bank under faults", "release", "-R ^chaos_bank_", few_wait),
-    ]),
+        Step("the bank under faults", "release", "-R ^chaos_bank_ -LE ^sampled$", few_wait),
+    ], [named("chaos_bank_sampled", few_wait)]),
     "coding": Part(55, "erasure coding: lost holders, operations, bad input, and pairs of faults", [
-        Step("long tests of coding", "release", "-L ^long$ -L ^coding$", few_wait),
-        Step("coding under faults", "release", "-R ^chaos_coding_", few_wait),
-    ]),
-    "soak-1": soak(1),
-    "soak-2": soak(2),
-    "soak-3": soak(3),
+        CODING,
+        Step("coding under faults", "release", "-R ^chaos_coding_ -LE ^sampled$", few_wait),
+    ], [named("chaos_coding_sampled", few_wait), some(7, CODING, "coding_(old_clients|released_store)")]),
+    "soak-1": soak(1, "chaos_long|mount_model"),
+    "soak-2": soak(2, "chaos_pairs"),
+    "soak-3": soak(3, "chaos_campaign"),
 }

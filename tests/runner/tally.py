@@ -7,9 +7,9 @@ skipped a part of itself, and counts as skipped too.
 import json
 import re
 from dataclasses import asdict, dataclass, field
-from xml.etree import ElementTree
 
 NO_REASON = "it gives no reason"
+NOT_RUN = "Not Run"  # as ctest calls a test whose program is missing, or whose fixture has failed
 
 
 @dataclass(frozen=True)
@@ -19,6 +19,15 @@ class Result:
     failure: str = ""  # how it failed
     skips: tuple[str, ...] = ()  # why it, or parts of it, did not run
     is_partial: bool = False
+    earlier_failures: int = 0  # in the release tier, on the same commit
+
+    @classmethod
+    def of(cls, fields):
+        """The reverse of asdict, after JSON."""
+        return cls(**(fields | {"skips": tuple(fields["skips"])}))
+
+    def has_run(self):
+        return self.is_partial or not self.skips
 
 
 def reasons_in(output):
@@ -29,22 +38,32 @@ def reasons_in(output):
     return tuple(dict.fromkeys(reasons + of_unittest))
 
 
-def read_junit(step, path):
-    """The results in a file that `ctest --output-junit` wrote."""
-    results = []
-    for case in ElementTree.parse(path).getroot().iter("testcase"):
-        name, status = case.get("name"), case.get("status")
-        reasons = reasons_in(case.findtext("system-out", ""))
-        message = next((child.get("message") for child in case if child.get("message")), "Failed")
-        if status == "run":
-            results.append(Result(step, name, skips=reasons, is_partial=True))
-        elif status == "disabled":
-            results.append(Result(step, name, skips=("it is disabled",)))
-        elif status == "notrun" and message.startswith("SKIP_"):
-            results.append(Result(step, name, skips=reasons or (NO_REASON,)))
-        else:  # ctest also files a missing program and a failed fixture under "skipped"
-            results.append(Result(step, name, failure=message))
-    return results
+def result_of(step, name, status, output):
+    """From the status that ctest prints."""
+    reasons = reasons_in(output)
+    if status == "Passed":
+        return Result(step, name, skips=reasons, is_partial=True)
+    if status == "Not Run (Disabled)":
+        return Result(step, name, skips=("it is disabled",))
+    if status == "Skipped":
+        return Result(step, name, skips=reasons or (NO_REASON,))
+    return Result(step, name, failure=status or "Failed")
+
+
+def follow(step, lines):
+    """Reads the output of `ctest --verbose`, and yields (result, ctest's line about it, the test's output) as each test ends.
+
+    ctest puts the test's number before each line of a test's output, so no test can imitate a result.
+    """
+    outputs, remarks = {}, []
+    for line in lines:
+        if output := re.match(r"(\d+): ", line):
+            outputs.setdefault(output[1], []).append(line[output.end() :])
+        elif end := re.match(r" *\d+/\d+ Test +#(\d+): (\S+) \.+[ *]*(.*?) *([\d.]+ sec)?$", line):
+            text = "".join(outputs.pop(end[1], []))
+            yield result_of(step, end[2], end[3], text), line, "".join(remarks[-3:]) if end[3] == NOT_RUN else text
+        else:
+            remarks.append(line)
 
 
 def save_results(results, path):
@@ -54,7 +73,7 @@ def save_results(results, path):
 def load_results(path):
     """What save_results wrote. A run that did not get that far has failed."""
     try:
-        return [Result(**(fields | {"skips": tuple(fields["skips"])})) for fields in json.loads(path.read_text())]
+        return [Result.of(fields) for fields in json.loads(path.read_text())]
     except (OSError, ValueError):
         return [Result("the earlier run", str(path), failure="it ended without results")]
 
@@ -79,6 +98,10 @@ class Tally:
             return "skipped, and tests/runner/expected_skips.txt does not expect that"
         return result.failure
 
+    def is_settled(self, result):
+        """Whether the release tier need not run its test again."""
+        return result.has_run() and not self.failure_of(result)
+
     def count(self, results):
         failed = sum(1 for result in results if self.failure_of(result))
         skipped = sum(1 for result in results if result.skips and not self.failure_of(result))
@@ -89,11 +112,10 @@ class Tally:
 
     def is_good(self):
         """Nothing failed, and something was checked."""
-        has_run = any(result.is_partial or not result.skips for result in self.results)
-        return has_run and self.count(self.results)[1] == 0
+        return any(result.has_run() for result in self.results) and self.count(self.results)[1] == 0
 
     def report(self):
-        skipped, failed = [], []
+        skipped, repeated, failed = [], [], []
         for result in self.results:
             for reason in result.skips:
                 part = ", in part" if result.is_partial else ""
@@ -101,5 +123,8 @@ class Tally:
                 skipped.append(f"  {result.step}: {result.name}{part}: {reason}{remark}")
             if failure := self.failure_of(result):
                 failed.append(f"  {result.step}: {result.name} ({failure})")
-        sections = [[title, *lines] for title, lines in (("skipped:", skipped), ("failed:", failed)) if lines]
+            elif result.earlier_failures:
+                repeated.append(f"  {result.step}: {result.name} (earlier failures: {result.earlier_failures})")
+        titled = (("skipped:", skipped), ("passed only on a rerun:", repeated), ("failed:", failed))
+        sections = [[title, *lines] for title, lines in titled if lines]
         return "\n\n".join([*map("\n".join, sections), self.line(self.results)])

@@ -17,6 +17,11 @@ def tests_of(build, selection, with_fixtures=True):
     return [test["name"] for test in json.loads(listing)["tests"]]
 
 
+def exactly(names):
+    """The options of ctest that select these tests."""
+    return f"-R ^({'|'.join(map(re.escape, names))})$"
+
+
 def commands_in(directory):
     """{test: words of its command}. ctest cannot tell them before the programs exist."""
     commands = {}
@@ -29,17 +34,15 @@ def commands_in(directory):
     return commands
 
 
-def targets_for(build, tests, compiles_everything=False):
+def targets_for(build, tests, compiles_everything=False, default_targets=("all",)):
     """The Ninja targets that these tests need: each program that a command names, or whose directory it names.
 
-    None stands for the preset's default targets, which a test needs if it names the tree itself.
+    A test that names the tree itself needs the default targets.
     """
     commands = commands_in(build)
     named = {Path(word) for test in tests for word in commands[test]}
-    if build in named:
-        return None
     listing = subprocess.run(["ninja", "-C", build, "-t", "targets", "all"], capture_output=True, text=True, check=True).stdout
-    targets = []
+    targets = list(default_targets) if build in named else []
     for line in listing.splitlines():
         target, _, rule = line.rpartition(": ")
         is_named = build / target in named or (build / target).parent in named

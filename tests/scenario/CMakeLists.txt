@@ -1,3 +1,4 @@
+set(area_label scenario)
 add_subdirectory(chain)
 add_subdirectory(coding)
 add_subdirectory(deletion)

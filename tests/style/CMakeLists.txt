@@ -21,11 +21,12 @@ if(TARGET catena-mount)
   set_tests_properties(style_option_pages PROPERTIES LABELS style TIMEOUT 300)
 endif()
 
-# The linters, on the files that lint_exempt.txt does not list.
+# The linters, on the files that lint_exempt.txt does not list. The tree's path as a word of its own would make tests/run
+# build all of it.
 foreach(linter exempt clang-tidy shellcheck ruff mypy analyzer)
   string(REPLACE - _ name style_lint_${linter})
   add_test(NAME ${name}
-           COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/lint.py ${linter} --build ${CMAKE_BINARY_DIR}
+           COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/lint.py ${linter} --build=${CMAKE_BINARY_DIR}
            WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
   set_tests_properties(${name} PROPERTIES LABELS style TIMEOUT 300)
 endforeach()

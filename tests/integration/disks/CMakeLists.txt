@@ -18,6 +18,7 @@ integration_script(quota_server quota.sh 600 long ${bin} server 30000)
 integration_script(quota_snapshot quota.sh 600 long ${bin} snapshot 30000)
 
 integration_script(scrub scrub.sh 300 ${bin})
+set_tests_properties(scrub PROPERTIES COST 200)
 integration_script(scrub_files scrub_files.sh 300 ${bin})
 foreach(case chunks give_up)
   integration_script(corruption_${case} corruption.sh 300 ${bin} ${case})

@@ -5,7 +5,7 @@ integration_script(mount_renames mount.sh 600 ${bin} 1 -m unittest -v mount_rena
                    mount_snapshots)
 integration_script(tree_model mount.sh 600 ${bin} 1 -m tree_model 1 1 3)
 
-# The only test of real processes that the default run repeats under the thread sanitizer.
+# The only test of real processes that .ci/run repeats under the thread sanitizer.
 integration_script(threads mount.sh 300 ${bin} 2 -m threads)
 set_property(TEST threads APPEND PROPERTY LABELS threaded)
 set_tests_properties(threads PROPERTIES COST 1000)

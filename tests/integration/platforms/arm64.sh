@@ -1,6 +1,8 @@
 #!/usr/bin/env bash
 # Cross-compiles for arm64 and runs the unit tests under qemu-user. Debian's arm64 libraries are unpacked into
 # build-arm64/sysroot, not installed. The emulator does not reproduce arm64's weaker memory ordering.
+#
+#   arm64.sh [SEED]      with a seed, only a sample of the tests
 set -euo pipefail
 . "$(dirname "$0")/lib.sh"
 needs mmdebstrap aarch64-linux-gnu-gcc qemu-aarch64
@@ -29,4 +31,4 @@ impossible='cost_instructions|chaos_disk|test_client_example|test_kv_full_disk'
 # Each test case is a new process, for which qemu translates RocksDB or OpenSSL again. test_kv_view still covers RocksDB.
 slow='test_kv_(rocksdb|torn|values.*|rebuild|clone|ranges|rotten|divided|.*journal|journal_(checkpoint|held))|fault_store_.*'
 slow+='|test_transport_tls|.*_(random|walk)|cm_(jobs|patience)|chain_.*'
-run_tests "$tree" -L '^unit$' -LE '^(long|scenario)$' -E "^($impossible|$slow)\$"
+run_sample "$tree" "${1:-}" -L '^unit$' -LE '^long$' -E "^($impossible|$slow)\$"

@@ -26,6 +26,19 @@ print(*tree.targets_for(build, tree.tests_of(build, sys.argv[2])))' "$1" "${*:2}
     sed -n '/^SKIPPED: /p' "$1/Testing/Temporary/LastTest.log" # for tests/run to count
 }
 
+# run_sample TREE SEED OPTION...: the same for 25 of those tests, chosen by the seed. For all of them if the seed is empty.
+run_sample() {
+    local names
+    if [ -z "$2" ]; then
+        run_tests "$1" "${@:3}"
+        return
+    fi
+    names=$(PYTHONPATH=$repository/tests/runner python3 -c '
+import sys, tier, tree
+print(*tier.sample(tree.tests_of(sys.argv[1], sys.argv[3]), 25, sys.argv[2]), sep="|")' "$1" "$2" "${*:3}")
+    run_tests "$1" -R "^($names)\$"
+}
+
 # make_root SUITE OPTION...: a minimal Debian in $root, which is deleted when the test ends.
 make_root() {
     [ "$(id -u)" = 0 ] || skip "systemd-nspawn needs root"

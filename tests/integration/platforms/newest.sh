@@ -1,6 +1,8 @@
 #!/usr/bin/env bash
 # Builds with the newest gcc, RocksDB and nng of conda-forge, and runs the unit tests and a few real clusters. The other
 # libraries are this machine's. Everything stays in build-newest; delete that to get newer versions.
+#
+#   newest.sh [SEED]     with a seed, only a sample of the unit tests
 set -euo pipefail
 . "$(dirname "$0")/lib.sh"
 needs micromamba
@@ -27,4 +29,4 @@ run_tests "$tree" -R '^(real_host|direct_reads|tls)$'
 [ "$(ldd "$tree/bin/catena-node" | grep -cF -e "$prefix/lib/librocksdb" -e "$prefix/lib/libnng")" = 2 ] ||
     { echo "FAILED: catena-node does not use the new libraries" && exit 1; }
 # Instruction counts belong to one compiler.
-run_tests "$tree" -L '^unit$' -LE '^(long|scenario)$' -E '^cost_instructions$'
+run_sample "$tree" "${1:-}" -L '^unit$' -LE '^long$' -E '^cost_instructions$'

@@ -51,10 +51,11 @@ integration_script(sts sts.sh 300 ${bin})
 integration_script(sts_slow sts.sh 300 long ${bin} slow)
 integration_script(sts_iceberg sts_iceberg.sh 900 long ${bin} ${CMAKE_BINARY_DIR}/iceberg)
 
-# Real clients. The default run has two quick ones, and other tests use boto3.
+# Real clients. CI has those whose requests differ most; the AWS command lines are slow, and share botocore with boto3.
 # s3_clients_all has them all, and also compares the table in docs/guides/s3-clients.md.
 set(table ${CMAKE_SOURCE_DIR}/docs/guides/s3-clients.md)
 integration_script(s3_clients s3_clients.sh 600 ${bin} ${table} rclone curl)
+integration_script(s3_clients_boto3 s3_clients.sh 600 ${bin} ${table} boto3)
 integration_script(s3_clients_all s3_clients.sh 900 long ${bin} ${table})
 integration_script(s3_versioned_clients s3_versioned_clients.sh 900 long ${bin})
 integration_script(s3_terraform s3_terraform.sh 900 long ${bin})
@@ -75,7 +76,7 @@ integration_script(s3_copy_5gb s3_long.sh 1200 long ${bin} copy)
 set_tests_properties(s3_many_uploads s3_copy_5gb PROPERTIES RESOURCE_LOCK disk_space) # 50 GB each
 set_tests_properties(s3_memory s3_many_uploads s3_clients_all PROPERTIES COST 1000)
 
-set_tests_properties(s3_clients PROPERTIES COST 700)
+set_tests_properties(s3_clients s3_clients_boto3 PROPERTIES COST 700)
 # Its clients are CPU-bound: beside five other tests, a step takes five times as long and exceeds its limit.
 set_tests_properties(s3_protocol PROPERTIES COST 600 RUN_SERIAL TRUE)
 set_tests_properties(s3_gateway PROPERTIES COST 400)
