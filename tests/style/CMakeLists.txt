@@ -15,7 +15,7 @@ add_test(NAME style_reference COMMAND ${CMAKE_SOURCE_DIR}/tools/reference/genera
 set_tests_properties(style_reference PROPERTIES LABELS style TIMEOUT 300)
 
 # The pages describe all programs, so they can only be compared if all are built.
-if(TARGET catena-mount)
+if(FUSE_FOUND)
   add_test(NAME style_option_pages
            COMMAND ${CMAKE_SOURCE_DIR}/tools/reference/options.py --check --bin ${CMAKE_BINARY_DIR}/bin)
   set_tests_properties(style_option_pages PROPERTIES LABELS style TIMEOUT 300)
@@ -31,3 +31,5 @@ foreach(linter exempt clang-tidy shellcheck ruff mypy analyzer)
   set_tests_properties(${name} PROPERTIES LABELS style TIMEOUT 300)
 endforeach()
 set_tests_properties(style_lint_analyzer style_headers_alone PROPERTIES LABELS long TIMEOUT 1800)
+# These start a process on every core.
+set_tests_properties(style_format style_lint_clang_tidy style_lint_shellcheck PROPERTIES PROCESSORS 2)

@@ -108,7 +108,7 @@ folders upper lower || { echo "circles.sh refuses folders in order" && bad=1; }
 sees() {
     fresh
     mkdir -p "$tree"/chainnode/core/{upper,lower}
-    touch "$tree"/chainnode/core/{upper,lower}/{a.c,structs.h}
+    echo '/* Not empty. */' | tee "$tree"/chainnode/core/{upper,lower}/{a.c,structs.h} >/dev/null
     echo "#include \"chainnode/core/$2/structs.h\"" >"$tree/chainnode/core/$1/a.c"
     printf '%s\n' "| floor | files |" '|---|---|' '| upper/ | a, structs |' '| lower/ | a, structs |' '' >"$tree/chainnode/core/README.md"
     (cd "$tree" && tests/style/circles.sh chainnode/core >/dev/null 2>&1)
