@@ -31,6 +31,7 @@ def await_failure(host):
 
 def assert_whole(host, without):
     """Three masters and six nodes are left, and none of the nodes that were lost."""
+    host.wait_until_healthy()
     status = host.status()
     nodes = {node["id"] for node in status["nodes"]}
     assert len(status["masters"]) == 3 and len(nodes) == 6 and not nodes & without, host.sh("catena status")
@@ -115,6 +116,7 @@ def second_cluster():
     a.sh(" && ".join(f"mv {disk}/* $(mktemp -dp ~)" for disk in DISKS))
     start(a)
     a.run("wait-for-repair")
+    a.wait_until_healthy()
     a.compare("saved", "stray")
     a.read_back()
 

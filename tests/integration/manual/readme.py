@@ -12,12 +12,12 @@ def quick_start():
     (checkout / "build").mkdir(parents=True)
     (checkout / "build/bin").symlink_to(BIN)
     (checkout / "docs").mkdir()
-    (checkout / "docs/page.md").write_text("a page\n", encoding="utf-8")
+    (checkout / "docs/page.txt").write_text("a page\n", encoding="utf-8")
     host.sh("cd checkout")
 
     assert host.run("first-object").endswith("\nhello\n")
     if host.run_with("aws", "s3"):
-        assert host.sh("catena get uploads/docs/page.md -") == "a page\n"
+        assert host.sh("catena get uploads/docs/page.txt -") == "a page\n"
     host.sh("catena status --check")
     host.sh("kill %1 && wait %1")
     assert "no catena server" in host.sh("catena health live", status=1)
