@@ -4,6 +4,7 @@
 set -u
 . tests/style/sources.sh
 
+# shellcheck disable=SC2016 # the variables are those of awk
 sources '*.c' '*.h' | grep '^chainnode/core/' | xargs -r awk '
 function complain(text) {
     print text
