@@ -27,7 +27,7 @@ until=$((SECONDS + 120))
 while [ "$(passes)" -lt "$wanted" ] && [ "$SECONDS" -lt "$until" ]; do sleep 0.05; done
 [ "$(passes)" -ge "$wanted" ] || complain "the gateway makes no lifecycle passes"
 today=$(date -u '+%d %b %Y')
-curl -sI --noproxy '*' "$url" | grep -i '^date:' | grep -qv "$today" || complain "the gateway's clock is not ahead"
+curl -sI --noproxy '*' "$url" | grep -i '^date:' | grep -v "$today" >/dev/null || complain "the gateway's clock is not ahead"
 left=$("$bin/catena" ls aged)
 [ "$left" = young ] || complain "the bucket has '$left' instead of 'young'"
 verdict
