@@ -100,7 +100,7 @@ SLOWER = [
 # Models do not: they allocate from their own heaps, of which it sees little. The last tree is the one whose tests wait
 # least, because nothing is left to build meanwhile.
 SANITIZERS = [
-    Step("thread sanitizer", "tsan", f"-L ^threaded$ -LE ^long$ -E {SLOW_TSAN}", lambda cores: cores * 4, compiles_everything=True),
+    Step("thread sanitizer", "tsan", f"-L ^(threaded|warnings)$ -LE ^long$ -E {SLOW_TSAN}", lambda cores: cores * 4),
     Step("address and undefined-behaviour sanitizers", "asan", f"-LE ^(style|integration|long|model)$ -E {SLOW_ASAN}", few_wait),
 ]
 

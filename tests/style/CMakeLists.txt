@@ -33,3 +33,11 @@ endforeach()
 set_tests_properties(style_lint_analyzer style_headers_alone PROPERTIES LABELS long TIMEOUT 1800)
 # These start a process on every core.
 set_tests_properties(style_format style_lint_clang_tidy style_lint_shellcheck PROPERTIES PROCESSORS 2)
+
+# CI builds only a part of clang's tree. This gets its warnings for the rest.
+if(CMAKE_C_COMPILER_ID STREQUAL Clang AND CATENA_SANITIZE STREQUAL thread)
+  add_test(NAME clang_warnings
+           COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/lint.py warnings --build=${CMAKE_BINARY_DIR}
+           WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
+  set_tests_properties(clang_warnings PROPERTIES LABELS warnings TIMEOUT 900 COST 900 PROCESSORS 2)
+endif()

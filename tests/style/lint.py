@@ -10,6 +10,7 @@ analyzer    C files, along each path (minutes)  .clang-tidy: the checks named cl
 shellcheck  *.sh, *.bash, sh and bash scripts   .shellcheckrc
 ruff        *.py, Python scripts                .ruff.toml
 mypy        the same, outside tests/            .mypy.ini
+warnings    C files that DIR has not compiled   clang's warnings, with the options of DIR; no file is exempt
 
 PATH limits the run to these files and folders. DIR is a configured build tree (default: build),
 which supplies the compiler options; nothing needs to be built.
@@ -158,13 +159,17 @@ def run_all(commands):
     return clean
 
 
-def compile_commands(build):
-    """Maps each file that the build compiles to its (first) command."""
+def read_database(build):
     database = Path(build, "compile_commands.json")
     if not database.is_file():
         sys.exit(f"{database} does not exist. Run: cmake --preset release, or name another tree with --build")
+    return json.loads(database.read_text())
+
+
+def compile_commands(build):
+    """Maps each file that the build compiles to its (first) command."""
     commands = {}
-    for entry in json.loads(database.read_text()):
+    for entry in read_database(build):
         commands.setdefault(os.path.relpath(os.path.realpath(entry["file"])), entry["command"])
     return commands
 
@@ -195,7 +200,24 @@ def clang_tidy_commands(files, build, checks, files_per_command):
     ]
 
 
+def warning_commands(build):
+    """clang-check parses many files in one process, in a third of the time that compiling them takes."""
+    newest_header = max((os.path.getmtime(path) for path in project_files() if path.endswith(".h")), default=0)
+    files = set()
+    for entry in read_database(build):
+        compiled = Path(entry["directory"], re.search(r" -o (\S+)", entry["command"])[1])
+        # A generated source does not exist until it is built, and is then compiled.
+        if os.path.exists(entry["file"]) and not (
+            compiled.exists() and compiled.stat().st_mtime > max(newest_header, os.path.getmtime(entry["file"]))
+        ):
+            files.add(entry["file"])
+    paths = sorted(files)
+    return [[program("clang-check"), "-p", build, *paths[start : start + 50]] for start in range(0, len(paths), 50)]
+
+
 def commands_of(linter, places, build):
+    if linter == "warnings":
+        return warning_commands(build)
     if linter == "clang-tidy":
         return clang_tidy_commands(linted_files("c", places), build, "-clang-analyzer-*", 12)
     if linter == "analyzer":
@@ -219,7 +241,7 @@ def main():
     parser = argparse.ArgumentParser(usage=argparse.SUPPRESS, description=__doc__,
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("linter", help=argparse.SUPPRESS,
-                        choices=["clang-tidy", "analyzer", "shellcheck", "ruff", "mypy", "exempt"])
+                        choices=["clang-tidy", "analyzer", "shellcheck", "ruff", "mypy", "warnings", "exempt"])
     parser.add_argument("paths", nargs="*", help=argparse.SUPPRESS)
     parser.add_argument("--build", default="build", help=argparse.SUPPRESS)
     parser.add_argument("--update", action="store_true", help=argparse.SUPPRESS)

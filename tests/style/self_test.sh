@@ -240,6 +240,14 @@ finds ruff F821 tests/new.py "$bad_python"
 finds ruff F821 tools/new '#!/usr/bin/env python3' "$bad_python"
 finds mypy no-untyped-def tools/new.py 'def f(a): return a'
 
+# An exempt file gets clang's warnings unless it is compiled.
+lint_tree
+printf '[{"directory": "%s", "file": "%s", "command": "clang -Wall -Werror -o old.o -c %s"}]' \
+    "$tree/build" "$tree/base/old.c" "$tree/base/old.c" >"$tree/build/compile_commands.json"
+refused tautological-compare warnings
+touch -d tomorrow "$tree/build/old.o"
+accepted warnings
+
 lint_tree
 rm "$tree/build/linters"
 refused 'is not installed' ruff
