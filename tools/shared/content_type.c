@@ -1,13 +1,16 @@
 #include "tools/shared/content_type.h"
 
+#include <limits.h>
 #include <pthread.h>
 #include <stdlib.h>
 #include <strings.h>
+#include <unistd.h>
 
 #include "base/buf.h"
 #include "base/system/typed_file.h"
 
 #define SYSTEM_TYPES_PATH "/etc/mime.types"
+#define BUNDLED_TYPES_PATH "../share/catena/mime.types" /* from the directory of the program */
 enum { TYPE_BYTES_MAX = 255 };
 
 struct entry {
@@ -109,10 +112,25 @@ const char *content_types_find(const struct content_types *types, const char *na
 
 static struct content_types *system_types; /* NULL if the file cannot be read */
 
+/* The tarball brings a table for systems that have none. */
+static struct buf *read_bundled_types(struct text *why)
+{
+    char own[PATH_MAX] = "";
+    char path[PATH_MAX + sizeof BUNDLED_TYPES_PATH];
+    const char *slash =
+        readlink("/proc/self/exe", own, sizeof own - 1) > 0 ? strrchr(own, '/') : NULL;
+    if (slash == NULL)
+        return NULL;
+    (void)text_format(path, sizeof path, "%.*s/" BUNDLED_TYPES_PATH, (int)(slash - own), own);
+    return typed_file_read(path, TYPED_FILE_ANY, why);
+}
+
 static void read_system_types(void)
 {
     struct text ignored = {0};
     struct buf *text = typed_file_read(SYSTEM_TYPES_PATH, TYPED_FILE_ANY, &ignored);
+    if (text == NULL)
+        text = read_bundled_types(&ignored);
     if (text != NULL)
         system_types = content_types_parse(buf_slice(text));
     text_release(&ignored);
