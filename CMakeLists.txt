@@ -24,7 +24,7 @@ option(CATENA_WERROR "Treat warnings as errors" OFF)
 option(CATENA_PLANTED "Planted bugs (base/planted.h): for tests/planted only, never installed" OFF)
 set(CATENA_SANITIZE "" CACHE STRING "Sanitizers: address,undefined or thread")
 
-add_compile_definitions(_GNU_SOURCE CATENA_RELEASE="${PROJECT_VERSION}")
+add_compile_definitions(_GNU_SOURCE)
 add_compile_options(-Wall -Wextra -Wconversion -Wshadow -Wstrict-prototypes -Wmissing-prototypes
                     -Wswitch-enum -Wvla -Wundef -fno-omit-frame-pointer)
 if(CATENA_WERROR)

@@ -10,6 +10,7 @@
 #include "base/buf.h"
 #include "base/contract.h"
 #include "base/daemon/quotes.h"
+#include "base/system/release.h"
 #include "base/system/typed_file.h"
 
 enum { LINE_BYTES_MAX = 4094 };
@@ -670,5 +671,5 @@ bool args_is_same(const struct args_option *one, const struct args_option *other
 
 void args_print_version(const char *program, struct text *text)
 {
-    text_append(text, "%s %s\n", program, CATENA_RELEASE);
+    text_append(text, "%s %s\n", program, release_version);
 }

@@ -2,6 +2,7 @@
 #include "base/features.h"
 #include "base/store/kv_store.h"
 #include "base/system/clock.h"
+#include "base/system/release.h"
 #include "chainnode/io/figures_internal.h"
 
 enum { DISK_LATE_US = 1000000, LOOP_LATE_US = 3000000 };
@@ -245,7 +246,7 @@ void node_figures_print(void *context, struct text *out)
     metrics_begin(out, name, "gauge",
                   "Always 1; the labels give the node's id, release and highest feature level.");
     metrics_add(out, name, 1, "node=\"%u\",version=\"%s\",features=\"%d\"", node->settings->own.id,
-                CATENA_RELEASE, FEATURES_KNOWN);
+                release_version, FEATURES_KNOWN);
     text_init(&why);
     metrics_one(out, "catena_node_ready", "gauge", node_figures_is_ready(figures, &why),
                 "1 if the node is ready: it holds a lease and its disk responds.");

@@ -21,6 +21,7 @@
 #include "base/system/clock.h"
 #include "base/system/directory_lock.h"
 #include "base/system/host.h"
+#include "base/system/release.h"
 #include "base/text.h"
 #include "chainnode/io/coding/callbacks.h"
 #include "chainnode/io/corrupt_restart.h"
@@ -423,6 +424,8 @@ static enum err start_network(struct worker *worker)
 {
     struct node *node = &worker->node;
     const struct node_settings *settings = node->settings;
+    char software[BOUND_NAME_BYTES + 1];
+    (void)text_format(software, sizeof software, "catena-node %s", release_version);
     const struct transport_options options = {
         .hello =
             {
@@ -432,7 +435,7 @@ static enum err start_network(struct worker *worker)
                 .id = settings->own.id,
                 .incarnation = node->identity->incarnation,
                 .disk = node->identity->disk,
-                .software = slice_of_text("catena-node " CATENA_RELEASE),
+                .software = slice_of_text(software),
                 .features = FEATURES_KNOWN,
             },
         .connections_max = places_bound(settings->own.connections_max, FILES_KEPT),

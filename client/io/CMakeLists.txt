@@ -54,7 +54,7 @@ install(TARGETS catena_shared catena_static
         LIBRARY DESTINATION ${CMAKE_INSTALL_LIBDIR} COMPONENT library NAMELINK_COMPONENT development)
 # The prefix is known for sure only when installing (cmake --install --prefix).
 install(CODE "
-  set(PROJECT_VERSION \"${PROJECT_VERSION}\")
+  include(\"${CMAKE_BINARY_DIR}/release.cmake\")
   set(CMAKE_INSTALL_LIBDIR \"${CMAKE_INSTALL_LIBDIR}\")
   set(CMAKE_INSTALL_INCLUDEDIR \"${CMAKE_INSTALL_INCLUDEDIR}\")
   configure_file(\"${CMAKE_CURRENT_SOURCE_DIR}/catena.pc.in\"

@@ -11,6 +11,7 @@
  * Users' callbacks run on the library's threads only, never inside a call of the user's, who may
  * hold locks that the callback wants: a thread of the user's that meets the end of a call leaves it
  * to the client's own thread. */
+#include "base/system/release.h"
 #include "client/io/engine.h"
 
 #include <errno.h>
@@ -471,7 +472,7 @@ static void make_core(struct catena_client *client)
 enum err engine_start(struct catena_client *client)
 {
     /* The program's name is for operators, who want to know who would be shut out (D42). */
-    text_format(client->software, sizeof client->software, "libcatena " CATENA_RELEASE " %.100s",
+    text_format(client->software, sizeof client->software, "libcatena %s %.100s", release_version,
                 program_invocation_short_name);
     client->hello = (struct wire_hello){
         .wire_version = WIRE_VERSION,

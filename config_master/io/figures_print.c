@@ -2,6 +2,7 @@
 #include "base/features.h"
 #include "base/system/clock.h"
 #include "base/system/host.h"
+#include "base/system/release.h"
 #include "config_master/io/figures_internal.h"
 
 enum { LOOP_LATE_US = 3000000, DISK_LATE_US = 1000000 };
@@ -259,7 +260,7 @@ void master_figures_print(void *context, struct text *out)
     metrics_begin(out, name, "gauge",
                   "Always 1; the labels give the master's id, release and highest feature level.");
     metrics_add(out, name, 1, "master=\"%u\",version=\"%s\",features=\"%d\"",
-                figures->master->settings->own.id, CATENA_RELEASE, FEATURES_KNOWN);
+                figures->master->settings->own.id, release_version, FEATURES_KNOWN);
     text_init(&why);
     metrics_one(out, "catena_master_ready", "gauge", master_figures_is_ready(figures, &why),
                 "1 if the master is ready: it knows the leader and has applied the Raft log.");

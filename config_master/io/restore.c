@@ -10,6 +10,7 @@
 #include "base/system/clock.h"
 #include "base/system/file.h"
 #include "base/system/host.h"
+#include "base/system/release.h"
 #include "base/text.h"
 #include "config_master/core/restore/restore.h"
 #include "config_master/core/state/restore_pause.h"
@@ -274,13 +275,15 @@ static void tell_rebuilt(const struct cm_restore *restore, bool has_former)
 static enum err listen_at(struct restoring *work, const struct master_settings *settings,
                           const struct identity *identity, char *ret_text, size_t text_size)
 {
+    char software[BOUND_NAME_BYTES + 1];
+    (void)text_format(software, sizeof software, "catena-master %s --restore", release_version);
     const struct transport_options options = {
         .hello = {.wire_version = WIRE_VERSION,
                   .cluster = identity->cluster,
                   .role = WIRE_ROLE_MASTER,
                   .id = settings->own.id,
                   .disk = identity->disk,
-                  .software = slice_of_text("catena-master " CATENA_RELEASE " --restore"),
+                  .software = slice_of_text(software),
                   .features = FEATURES_KNOWN,
                   .features_max = settings->features_max},
         .connections_max = places_bound(settings->own.connections_max, FILES_KEPT),

@@ -16,6 +16,7 @@
 #include "base/system/clock.h"
 #include "base/system/file.h"
 #include "base/system/host.h"
+#include "base/system/release.h"
 #include "base/text.h"
 #include "config_master/io/figures.h"
 #include "config_master/io/master.h"
@@ -437,6 +438,8 @@ static enum err start_network(struct process *process)
 {
     struct master *master = &process->master;
     const struct master_settings *settings = master->settings;
+    char software[BOUND_NAME_BYTES + 1];
+    (void)text_format(software, sizeof software, "catena-master %s", release_version);
     const struct transport_options options = {
         .hello =
             {
@@ -446,7 +449,7 @@ static enum err start_network(struct process *process)
                 .id = settings->own.id,
                 .incarnation = (uint64_t)getpid(), /* masters have no incarnations: for status */
                 .disk = master->identity->disk,
-                .software = slice_of_text("catena-master " CATENA_RELEASE),
+                .software = slice_of_text(software),
                 .features = FEATURES_KNOWN,
                 .features_max = settings->features_max,
                 .address = slice_of_text(own_address(settings)),

@@ -31,6 +31,8 @@ set(CPACK_PACKAGE_CONTACT "whoever built it <root@localhost>")
 if(DEFINED ENV{DEBEMAIL})
   set(CPACK_PACKAGE_CONTACT "$ENV{DEBFULLNAME} <$ENV{DEBEMAIL}>")
 endif()
+set(CPACK_CATENA_RELEASE_FILE ${CMAKE_BINARY_DIR}/release.cmake)
+set(CPACK_PROJECT_CONFIG_FILE ${CMAKE_CURRENT_SOURCE_DIR}/cpack_version.cmake)
 set(CPACK_SET_DESTDIR ON)
 set(CPACK_INSTALL_PREFIX /usr)
 set(CPACK_STRIP_FILES ON)
@@ -64,7 +66,7 @@ macro(package component name section summary text)
 endmacro()
 
 set(what "Catena is a strongly consistent, S3-compatible object store built on\nchain replication.\n")
-set(same "(= ${PROJECT_VERSION}-${CPACK_DEBIAN_PACKAGE_RELEASE})")
+set(same "(= SAME)") # cpack_version.cmake fills it in
 package(client catena net "object store: command line"
         "${what}This package contains the catena command, a benchmark and the manual."
         DEPENDS media-types RECOMMENDS "ca-certificates, catena-server" SUGGESTS catena-mount)

@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include "base/daemon/args.h"
+#include "base/system/release.h"
 
 struct values {
     const char *listen;
@@ -268,7 +269,9 @@ START_TEST(help_and_version_print_and_do_not_run)
     assert_says("(default 100ms)");
     assert_says("--config FILE");
     ck_assert_int_eq(parse("--version", NULL, NULL, NULL, NULL), ARGS_HELP);
-    ck_assert_str_eq(text_cstr(&text), "test-daemon " CATENA_RELEASE "\n");
+    char line[96];
+    (void)text_format(line, sizeof line, "test-daemon %s\n", release_version);
+    ck_assert_str_eq(text_cstr(&text), line);
 }
 END_TEST
 

@@ -6,6 +6,7 @@
 
 #include "base/daemon/args.h"
 #include "base/features.h"
+#include "base/system/release.h"
 #include "tools/catena/common/commands.h"
 #include "tools/shared/json.h"
 
@@ -24,14 +25,14 @@ static bool answers(const struct catena_process *process)
 static bool differs(const struct catena_process *process)
 {
     return answers(process) &&
-           (strcmp(process->release, CATENA_RELEASE) != 0 || process->features != FEATURES_KNOWN);
+           (strcmp(process->release, release_version) != 0 || process->features != FEATURES_KNOWN);
 }
 
 static void print_json(const struct view *view)
 {
     struct json json;
     json_begin(&json, stdout);
-    json_text(&json, "release", CATENA_RELEASE);
+    json_text(&json, "release", release_version);
     json_number(&json, "features", FEATURES_KNOWN);
     if (view->cluster != NULL) {
         json_text(&json, "cluster", view->cluster->cluster);
@@ -82,7 +83,7 @@ void version_print_own(void)
 
 static void print_text(const struct view *view)
 {
-    (void)printf("catena %s  feature level %u\n", CATENA_RELEASE, FEATURES_KNOWN);
+    (void)printf("catena %s  feature level %u\n", release_version, FEATURES_KNOWN);
     if (view->cluster == NULL)
         return;
     (void)printf("\ncluster %s uses feature level %" PRIu32 "\n", view->cluster->cluster,

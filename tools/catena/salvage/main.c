@@ -6,6 +6,7 @@
 #include <sys/resource.h>
 
 #include "base/daemon/log.h"
+#include "base/system/release.h"
 #include "tools/catena/common/commands.h"
 #include "tools/catena/salvage/export.h"
 #include "tools/catena/salvage/stores.h"
@@ -157,7 +158,7 @@ int main(int argc, char **argv)
 {
     static struct cli cli = {.command = &command_salvage};
     if (argc == 2 && strcmp(argv[1], "--version") == 0) {
-        (void)puts("catena-salvage " CATENA_RELEASE);
+        (void)printf("catena-salvage %s\n", release_version);
         return CLI_OK;
     }
     if (argc == 2 && strcmp(argv[1], "--help") == 0) {

@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 
+#include "base/system/release.h"
 #include "tools/gateway/http/interfaces.h"
 #include "tools/shared/json.h"
 
@@ -13,7 +14,6 @@ static void write_address(void *json, struct slice host)
 bool gw_endpoints_print(const struct gateway *gateway, struct text *out)
 {
     const struct gw_config *config = &gateway->config;
-    char release[32];
     char *text = NULL;
     size_t length = 0;
     FILE *file = open_memstream(&text, &length);
@@ -29,9 +29,7 @@ bool gw_endpoints_print(const struct gateway *gateway, struct text *out)
     http_external_hosts(gateway->address, write_address, &json);
     json_end(&json);
     json_bool(&json, "admin_api", gateway->api != NULL);
-    json_text(&json, "release",
-              text_format(release, sizeof release, "%d.%d.%d", CATENA_VERSION_MAJOR,
-                          CATENA_VERSION_MINOR, CATENA_VERSION_PATCH));
+    json_text(&json, "release", release_version);
     json_finish(&json);
     bool is_good = fclose(file) == 0;
     if (is_good)
