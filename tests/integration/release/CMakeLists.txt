@@ -1,6 +1,7 @@
 # What is shipped, and upgrades from earlier releases.
 integration_script(install install_test.sh 120 ${CMAKE_SOURCE_DIR} ${CMAKE_BINARY_DIR})
 integration_script(purge purge.sh 60 ${CMAKE_SOURCE_DIR}/tools/packaging/postrm)
+integration_script(release_version version.sh 60)
 integration_script(measured measured.sh 300 long ${bin})
 integration_script(bench_mixed bench_mixed.sh 300 long ${bin})
 integration_script(bench_transactions bench_transactions.sh 600 long ${bin})
@@ -11,7 +12,8 @@ integration_script(bench_scale bench_scale.sh 900 long ${bin} ${helpers}/bulk_lo
 if(NOT CATENA_SANITIZE)
   integration_script(packages packages.sh 300 long ${CMAKE_SOURCE_DIR} ${CMAKE_BINARY_DIR})
   integration_script(debian_hosts debian_hosts.sh 2400 long ${CMAKE_SOURCE_DIR})
-  set_tests_properties(debian_hosts PROPERTIES COST 1000)
+  integration_script(release_artifacts artifacts.sh 3000 long)
+  set_tests_properties(debian_hosts release_artifacts PROPERTIES COST 1000)
 endif()
 
 # Earlier releases are built once, from the repository's history. Every run tests the last one below today's
