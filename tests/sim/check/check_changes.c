@@ -4,6 +4,8 @@
 #include <string.h>
 
 #include "base/contract.h"
+#include "base/features.h"
+#include "chainnode/core/read/feed_cursor.h"
 #include "client/core/cl_feed.h"
 #include "config_master/core/state/cm_state.h"
 #include "tests/sim/deletion/orders.h"
@@ -36,6 +38,7 @@ struct watch {
     uint64_t closed_us;   /* UINT64_MAX while it is open */
     uint64_t begun_us;    /* it had found the ends of all chains; 0: never */
     uint64_t complete_us; /* it has all that was acknowledged before; 0: it ended early */
+    bool had_bare_cursor; /* one without an epoch, from a tail below feature level 10 */
     struct origin listed[TOPIC_KEYS];
     struct origin first[TOPIC_KEYS];
     struct told *told[TOPIC_KEYS];
@@ -149,6 +152,11 @@ static void ask(struct watcher *watcher, uint32_t wait_ms)
         asked->poll = cl_feed_ask(watcher->feed, sim_client_map(client), wait_ms, &submit);
         if (asked->poll == NULL)
             return;
+        for (uint32_t i = 0; i < submit.cursors_count; i++) {
+            uint64_t next = submit.cursors[i].next;
+            if (next != 0 && cn_cursor_number(next) == next)
+                watcher->watch->had_bare_cursor = true;
+        }
         asked->watcher = watcher;
         watcher->asked_count++;
         submit.deadline_us = TOPIC_DEADLINE_US;
@@ -199,10 +207,13 @@ static void listed(void *self, const struct cl_effect *effect)
 }
 
 /* R158: after a restore, any restart in a chain's configuration ends older watches, also one that
- * the restore has recorded itself (R164). */
+ * the restore has recorded itself (R164). So it does for a cursor without an epoch, once cursors
+ * have one: nothing tells whether that is from before the restart. */
 static bool may_be_ended_by_restart(const struct watch *watch)
 {
-    for (uint32_t chain = 0; events_include_restore() && orders_chain(chain) != NULL; chain++)
+    bool is_undated = events_include_restore() ||
+                      (watch->had_bare_cursor && orders_features() >= FEATURES_CURSOR_EPOCHS);
+    for (uint32_t chain = 0; is_undated && orders_chain(chain) != NULL; chain++)
         if (orders_chain(chain)->restarts_count > 0)
             return true;
     return any_restarted_since(watch->opened_us);

@@ -31,6 +31,7 @@ static struct {
     uint64_t last_index;  /* of any master's log */
     struct map proposals; /* log index -> the time at which a master first had it */
     uint64_t old_rule_us; /* when the feature level was last too low; 0: never */
+    uint32_t features;    /* the highest level that was committed */
     uint32_t founded;
     uint32_t chain_count;
     struct plan_row rows[SIM_CHAINS_MAX];
@@ -155,6 +156,8 @@ void orders_observe_master(const struct server *server)
     }
     if (state->features < FEATURES_RETIRED && state->chain_count > 0)
         all.old_rule_us = all.world->now_us;
+    if (state->features > all.features)
+        all.features = state->features;
     if (state->applied <= all.version)
         return;
     const uint64_t *proposed_us = NULL;
@@ -226,6 +229,11 @@ void orders_note_discard(const struct sim_process *node, uint32_t number)
 const struct plan_row *orders_chain(uint32_t chain)
 {
     return chain < all.chain_count ? &all.rows[chain] : NULL;
+}
+
+uint32_t orders_features(void)
+{
+    return all.features;
 }
 
 bool orders_is_ancestor(uint32_t older, uint32_t heir)

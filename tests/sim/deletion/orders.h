@@ -24,6 +24,8 @@ void orders_note_discard(const struct sim_process *node, uint32_t number);
 /* The newest committed configuration, also while the masters have no leader. NULL: there is no such
  * chain. */
 const struct plan_row *orders_chain(uint32_t chain);
+/* The highest feature level that was committed. */
+uint32_t orders_features(void);
 /* Whether `older` has, or had before a split, the keys of `heir`. */
 bool orders_is_ancestor(uint32_t older, uint32_t heir);
 
