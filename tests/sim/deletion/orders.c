@@ -22,6 +22,8 @@ struct entry {
     struct order order;
     uint64_t epoch;
     bool has_ended;
+    bool is_for_copy;
+    struct wire_retired copy;
 };
 
 static struct {
@@ -120,11 +122,20 @@ static void observe_copies(const struct cm_state *state, uint64_t proposed_us)
         const struct cm_retired_disk *disk = &state->retired_copies.disks[d];
         for (uint32_t i = 0; i < disk->count; i++) {
             struct wire_retired name = disk->copies[i].name;
-            if (disk->copies[i].is_ordered)
-                remember(key_of_copy(&disk->disk, name), name.epoch,
-                         (struct order){proposed_us, successors_of(state, name)});
+            if (!disk->copies[i].is_ordered)
+                continue;
+            uint64_t key = key_of_copy(&disk->disk, name);
+            remember(key, name.epoch, (struct order){proposed_us, 0});
+            struct entry *entry = map_get(&all.entries, key);
+            entry->is_for_copy = true;
+            entry->copy = name;
         }
     }
+    /* A deletion that has begun goes on (R44), also while the data moves to further nodes. */
+    size_t cursor = 0;
+    for (struct entry *entry; (entry = map_next(&all.entries, &cursor, NULL)) != NULL;)
+        if (entry->is_for_copy && !entry->has_ended)
+            entry->order.successors |= successors_of(state, entry->copy);
 }
 
 static void observe_records(const struct cm_state *state, uint64_t proposed_us)

@@ -9,7 +9,7 @@
 
 struct order {
     uint64_t proposed_us; /* the evidence for it is older */
-    uint32_t successors;  /* the set of the replicas or holders when it was committed */
+    uint32_t successors;  /* the set of the replicas or holders since it was committed */
 };
 
 void orders_init(struct world *world);
