@@ -90,6 +90,21 @@ static void answer_check(struct admin_port *port, struct visitor *visitor, const
     text_release(&why);
 }
 
+static void answer_not_found(const struct admin_port *port, struct visitor *visitor)
+{
+    struct text paths;
+    text_init(&paths);
+    text_append(&paths, "there are /health/live, /health/ready");
+    for (size_t i = 0; i < port->options.check_count; i++) {
+        const char *name = port->options.checks[i];
+        if (strcmp(name, "live") != 0 && strcmp(name, "ready") != 0)
+            text_append(&paths, ", %s%s", health_path, name);
+    }
+    text_append(&paths, " and /metrics\n");
+    answer_text(visitor, "404 Not Found", text_cstr(&paths));
+    text_release(&paths);
+}
+
 static void answer_metrics(struct admin_port *port, struct visitor *visitor)
 {
     uint64_t now_us = clock_monotonic_us();
@@ -130,8 +145,7 @@ static void answer_request(struct admin_port *port, struct visitor *visitor)
     else if (strcmp(path, "/metrics") == 0)
         answer_metrics(port, visitor);
     else
-        answer_text(visitor, "404 Not Found",
-                    "there are /health/live, /health/ready and /metrics\n");
+        answer_not_found(port, visitor);
 }
 
 /* ---- visitors ---- */

@@ -116,6 +116,8 @@ case_restarts() {
     await replicated
     for check in live ready started replicated; do is 200 "$(http "127.0.0.1:8335/health/$check")"; done
     is 404 "$(http 127.0.0.1:8335/health/other)"
+    is "there are /health/live, /health/ready, /health/started, /health/replicated and /metrics" \
+        "$(curl -s --max-time 30 127.0.0.1:8335/health/other)"
     is 200200 "$(http 127.0.0.1:8340/metrics)$(http 127.0.0.1:8341/metrics)"
     kill -HUP "${pid_of[server]}"
     for role in node master gateway; do until_true 30 "the $role reloads" grep -E "process=$role.* event=[a-z_]*reloaded" log; done

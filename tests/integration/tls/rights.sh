@@ -18,6 +18,8 @@ cert issue client
 cert issue client 7 --grant 'photos:read,logs-*:write'
 cert issue client 8 --grant 'mine-*:owner'
 "$catena" cert show client-7.pem | grep 'grants photos:read,logs-\*:write' >/dev/null || complain "cert show tells no grants"
+cert issue client 21 --grant photos:read --grant logs:read
+grep -q 'only the last --grant counts (logs:read)' "$work/cert.err" || complain "a grant is dropped without a warning"
 refused 2 'BUCKET:read, BUCKET:write or BUCKET:owner' "$catena" cert issue client 9 --grant photos
 refused 2 'grant is for clients' "$catena" cert issue gateway 9 --grant photos:read
 former=$(serial_of client-7)

@@ -29,6 +29,7 @@ struct review {
     unsigned kinds;
     const char *bucket; /* NULL: all */
     unsigned count;     /* of the items shown */
+    bool has_buckets;   /* some of them are a bucket's, so they can be discarded */
     bool has_closed;    /* one of the buckets is closed */
     bool has_spared;    /* a discard has left something, because it was not named */
     struct json json;
@@ -308,6 +309,8 @@ static void print_result(struct review *review)
             "Nothing was changed. Policies and lifecycle rules that you have set since the "
             "rebuild are listed too.\nCorrect what is wrong or missing by setting it "
             "again, then repeat this command with --yes.\n");
+    } else if (review->is_confirmed && !review->has_buckets) {
+        (void)printf("Nothing was changed. To confirm, repeat this command with --yes.\n");
     } else if (review->is_confirmed) {
         (void)printf("Nothing was changed. Remove what is outdated with `catena admin "
                      "restore-discard KIND BUCKET --yes`,\nthen repeat this command with --yes.\n");
@@ -331,6 +334,7 @@ static enum cli_exit run(struct cli *cli, bool is_confirmed)
     }
     if (review.kinds != 0)
         exit = review_buckets(&review);
+    review.has_buckets = review.count > 0;
     if (exit == CLI_OK && (review.with_keys || review.with_s3))
         exit = review_keys(&review);
     if (exit == CLI_OK)

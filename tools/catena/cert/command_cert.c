@@ -257,7 +257,9 @@ static enum cli_exit open_authority(const struct cli *cli, int64_t *ret_valid_s,
     *ret_authority = certificate_read(path == NULL ? "authority.pem" : path, &error);
     if (*ret_authority != NULL)
         return add_trust(cli, *ret_authority);
-    text_append(&error, " (--authority FILE; catena cert authority makes one)");
+    text_append(
+        &error,
+        " (give --authority the cluster's authority.pem, or DIR/host/state of a catena server)");
     return refuse(cli, &error);
 }
 
@@ -420,12 +422,23 @@ static enum cli_exit check_options(const struct cli *cli)
     return CLI_OK;
 }
 
+static void warn_of_repeated_grants(const struct cli *cli)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < cli->given_count; i++)
+        count += cli->given[i].option == &options[CERT_GRANT];
+    if (count > 1)
+        cli_warn(cli, "only the last --grant counts (%s); separate several grants with commas",
+                 cli->values[CERT_GRANT]);
+}
+
 static enum cli_exit run(struct cli *cli)
 {
     const char *action = cli->operands[0];
     enum cli_exit exit = check_options(cli);
     if (exit != CLI_OK)
         return exit;
+    warn_of_repeated_grants(cli);
     if (strcmp(action, "authority") == 0)
         return run_authority(cli);
     if (strcmp(action, "issue") == 0)

@@ -134,10 +134,10 @@ const struct cli_command command_mv = {
     .operands = "FROM TO",
     .summary = "Move an object or, with -r, a tree inside the cluster; a file in or out",
     .details =
-        "FROM and TO are written as for cp. Inside a cluster of feature level 9 or higher, each\n"
-        "object is renamed atomically; a tree as a whole is not. The data is copied through this\n"
-        "process. In all other cases the copy is durable before its source is removed, and a\n"
-        "source that changes meanwhile is kept, with a message.\n",
+        "FROM and TO are written as for cp. Inside a cluster, each object is renamed\n"
+        "atomically; a tree as a whole is not. The data is copied through this process. In all\n"
+        "other cases the copy is durable before its source is removed, and a source that changes\n"
+        "meanwhile is kept, with a message.\n",
     .operands_min = 2,
     .operands_max = 2,
     .options = options,

@@ -331,8 +331,8 @@ enum cli_exit cli_open(struct cli *cli)
         return exit;
     if (cli->masters == NULL || cli->masters[0] == '\0')
         return cli_error(cli, CLI_USAGE,
-                         "no masters given: use --masters HOST:PORT,... or set CATENA_MASTERS "
-                         "(catena up prints the line for it), or start catena server on this host");
+                         "no catena server found on this host, and no masters given: start catena "
+                         "server, or use --masters HOST:PORT,... or CATENA_MASTERS");
     struct catena_options options = CATENA_OPTIONS_INIT;
     options.masters = cli->masters;
     options.timeout_ms = cli->timeout_ms;

@@ -46,7 +46,7 @@ const struct cli_option server_options[SERVER_OPTIONS] = {
     {"allow-same-disk", 0, NULL, "accept new directories that share a disk, for tests"},
     {"values-dirs", 0, "DIR,...",
      "for each DIR on an SSD, in the same order, a directory on a hard disk for its values"},
-    {"restore", 0, "FILE", "replace the lost master of a single host from this backup"},
+    {"restore", 0, "FILE", "restore lost masters from this backup; in a cluster, on one host only"},
     {"rebuild-masters", 0, NULL,
      "replace lost or rolled-back masters from the nodes, without a backup"},
     {"join", 0, "HOST:PORT,...", "masters of a cluster that was set up by hand or by catena up"},

@@ -4,6 +4,7 @@
 
 #include "base/schedule.h"
 #include "base/snapshot_name.h"
+#include "base/system/clock.h"
 #include "base/text.h"
 #include "tools/catena/common/protection.h"
 #include "tools/catena/snapshot/operations.h"
@@ -19,6 +20,8 @@ static void print_schedule(const struct catena_schedule *schedule)
                  schedule->last_ms != 0 ? show_time(schedule->last_ms, text) : "never");
     if (schedule->is_paused)
         (void)printf("  PAUSED (see catena admin restore-confirm)");
+    else if (schedule->next_ms <= clock_wall_ms())
+        (void)printf("  next due now");
     else
         (void)printf("  next %s", show_time(schedule->next_ms, text));
     if (schedule->error[0] != '\0')
