@@ -90,6 +90,9 @@ admin restore-confirm
 for text in 'lifecycle data' '<ID>once</ID>' 'public data' 'policy shop' '"s3:GetObject"' GONE 'Nothing was changed'; do
     shows "$text"
 done
+shows restore-discard
+admin restore-confirm keys
+shows 'To confirm, repeat this command with --yes'
 refused 2 'is not one of' "$catena" admin restore-confirm data --yes
 refused 2 'key revoke' "$catena" admin restore-discard keys --yes
 admin key revoke GONE
@@ -100,7 +103,9 @@ expect 403 GONE data/new
 expect 403 KEPT shop/new
 expect 403 - shop/new
 expect 403 - data/new
-expect 200 KEPT 'shop?policyStatus=' # the stand-in is a valid policy
+expect 200 KEPT 'shop?policy='
+grep -q PausedByRestore "$work/body" || complain "the owner does not see the stand-in"
+expect 403 KEPT 'shop?policyStatus=' # the stand-in is a valid policy: an unparsable one would not deny this
 admin bucket-public data off         # overrules the paused setting
 admin restore-confirm --json
 [ "$(jq -c '[.paused[].kind]' "$work/out")" = '["lifecycle","policy"]' ] || complain "paused: $(cat "$work/out")"
