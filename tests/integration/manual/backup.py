@@ -34,8 +34,8 @@ def wait_for_chains(host):
 
 
 def review_restore(host):
-    wait_for_chains(host)
     assert "lifecycle photos" in host.run("review")
+    wait_for_chains(host)
     host.run("confirm", BUCKET="photos", KEY="contractor")
     keys = host.sh("catena admin key list")
     assert "app" in keys, keys
