@@ -64,8 +64,9 @@ works() {
     in_root "${options[@]}" /guest.sh "$version" "${@:2}"
 }
 install_packages() {
-    in_root --setenv=DEBIAN_FRONTEND=noninteractive "--bind-ro=$dist:/dist" --chdir=/dist sh -c \
-        "apt-get update -qq && apt-get install -qq --no-install-recommends $*" >"$files/apt.log" 2>&1 ||
+    cp "$dist"/*.deb "$root/tmp/"
+    env -i PATH=/usr/sbin:/usr/bin DEBIAN_FRONTEND=noninteractive chroot "$root" sh -c \
+        "cd /tmp && apt-get update -qq && apt-get install -qq --no-install-recommends $*" >"$files/apt.log" 2>&1 ||
         { tail "$files/apt.log" && false; }
 }
 # bare SUITE: a new system in $root, on which the tarball works.
