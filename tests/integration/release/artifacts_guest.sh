@@ -12,7 +12,7 @@ export AWS_ACCESS_KEY_ID=admin AWS_SECRET_ACCESS_KEY=a-long-secret
 start() {
     CATENA_ROOT_SECRET=$AWS_SECRET_ACCESS_KEY CATENA_BUCKETS=uploads "$catena" server data >>server.log 2>&1 &
     server=$!
-    "$catena" health --wait 2m >health
+    "$catena" health --wait 2m >health.log
 }
 stop() {
     kill "$server"
@@ -47,6 +47,6 @@ if [ "${3:-}" = mount ]; then
     cmp mounted/picture.png picture.png
 fi
 stop
-"$catena" salvage --help >help # another program, which catena must find
+"$catena" salvage --help >help.txt # another program, which catena must find
 . /etc/os-release
 echo "stored and fetched by $(id -un) on $PRETTY_NAME"

@@ -5,7 +5,7 @@
 set -uo pipefail
 . "$(dirname "$0")/../containers/engine.sh"
 version=$2
-podman load --quiet --input "$images/catena-$version-image-$(dpkg --print-architecture).tar.gz" >/dev/null || die "cannot load the image"
+podman load --quiet --input "$images/catena-$version-image-$(dpkg --print-architecture).tar" >/dev/null || die "cannot load the image"
 podman run --detach --pull never --network host --read-only --volume data:/data --name server \
     --env "CATENA_ROOT_SECRET=$AWS_SECRET_ACCESS_KEY" --env CATENA_BUCKETS=uploads "$image:${version/+/_}" >/dev/null ||
     die "the image does not start"
