@@ -48,11 +48,12 @@ for library in "$files/$name"/lib/catena/*; do
     # This machine has the same libraries if it is a Debian 12 that builds Catena.
     package=$(dpkg-query --search "*/lib/*/$library" 2>/dev/null | sed -n '1s/:.*//p') || continue
     [ -s "$files/$name/share/doc/catena/libraries/$package/copyright" ]
-    grep -F " $package " "$dist/LIBRARIES.txt" | grep -q tarball
+    grep -F " $package " "$dist/LIBRARIES.txt" | grep tarball >/dev/null
 done
 tar -tf "$dist/catena-$version-library-sources.tar" >"$files/sources"
 for source in glibc gcc-12 gnutls28 fuse3; do
-    grep -q "/${source}_.*\\.dsc\$" "$files/sources" || grep -q "^$source=" "$dist/MISSING-SOURCES.txt"
+    if grep -qs "^$source=" "$dist/MISSING-SOURCES.txt"; then continue; fi
+    grep -q "/${source}_.*\\.dsc\$" "$files/sources"
 done
 [ ! -e "$dist/MISSING-SOURCES.txt" ] || skip_part "the Debian mirror lacks some sources of bundled libraries"
 [ "$(grep -c 'GPL' "$dist/LIBRARIES.txt")" = "$(grep -c '^\* .*GPL' "$dist/LIBRARIES.txt")" ]
