@@ -2,6 +2,7 @@
 
 #include "base/buf.h"
 #include "base/contract.h"
+#include "base/daemon/log.h"
 #include "base/store/kv_store.h"
 #include "chainnode/io/figures_internal.h"
 
@@ -109,4 +110,18 @@ void node_figures_close(struct figures *figures)
     admin_port_close(figures->port);
     (void)pthread_mutex_destroy(&figures->mutex);
     mem_free(figures);
+}
+
+void node_figures_log(struct node *node)
+{
+    struct store_writer_stats store = store_writer_stats(node->writer);
+    struct chunk_reader_stats chunks = chunk_reader_stats(node->reader);
+    log_info("counters",
+             "batches=%llu writes=%llu syncs=%llu chunks_served=%llu chunks_corrupt=%llu "
+             "refused_types=%llu refused_busy=%llu lost_sends=%llu",
+             (unsigned long long)store.batches, (unsigned long long)store.writes,
+             (unsigned long long)store.syncs, (unsigned long long)chunks.served,
+             (unsigned long long)chunks.corrupt, (unsigned long long)node->counters.refused_types,
+             (unsigned long long)node->counters.refused_busy,
+             (unsigned long long)node->counters.lost_sends);
 }

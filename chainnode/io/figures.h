@@ -26,5 +26,7 @@ void node_figures_look(struct figures *figures);
 uint64_t node_figures_due_us(const struct figures *figures);
 /* Before the parts of the node go. NULL is allowed here and above, for a node without the port. */
 void node_figures_close(struct figures *figures);
+/* Logs the counters when the node stops, with or without the port. */
+void node_figures_log(struct node *node);
 
 #endif

@@ -8,6 +8,7 @@
 #include "chainnode/io/corruption.h"
 #include "chainnode/io/figures.h"
 #include "chainnode/io/node.h"
+#include "chainnode/io/own_disk.h"
 #include "chainnode/io/rebuild.h"
 
 enum { EVENTS_MAX = 256, DONE_MAX = 256, MEMBERS_PERIOD_US = 500000 };
@@ -240,6 +241,7 @@ static void batch(struct node *node, struct transport_event *events, uint32_t co
     node->batches_stored += done_count;
     step_verified(node);
     step_space(node);
+    own_disk_look(node);
     if (!mailbox_is_empty(&node->mailbox))
         mailbox_deliver(&node->mailbox, step_mail, node);
     node_resume_gets(node);

@@ -30,6 +30,7 @@
 #include "chainnode/io/verifier.h"
 #include "wire/transport/links.h"
 
+struct directory_watch;
 struct keeper;
 struct kv_store;
 
@@ -87,6 +88,9 @@ struct node {
     char address[BOUND_ADDRESS_BYTES + 1]; /* advertised */
 
     struct identity *identity;
+    struct directory_watch *folders; /* own_disk.h, like the next two */
+    uint64_t folders_due_us;
+    bool lacked_folder; /* at the last look */
     struct kv_store *store;
     const struct kv *kv;
     struct transport *transport;

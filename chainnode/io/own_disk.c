@@ -2,9 +2,13 @@
 
 #include <sys/stat.h>
 
+#include "base/contract.h"
 #include "base/daemon/identity.h"
 #include "base/daemon/log.h"
+#include "base/system/directory_watch.h"
 #include "chainnode/io/node.h"
+
+enum { LOOK_EVERY_US = 1000000 };
 
 static bool is_on_root_file_system(const char *directory)
 {
@@ -41,4 +45,30 @@ void own_disk_on_reply(struct node *node, const struct wire_beat_reply *reply)
                     "rejoins with this one\"",
                     identity->directory);
     node_halt(node, err == ERR_OK ? ERR_WRONG_DISK : err, text);
+}
+
+/* No single files: a scrub can write those again, but only while the node runs (R133). */
+void own_disk_watch(struct node *node)
+{
+    static const char *const folders[] = {"store", "store/journal", "store/values"};
+    node->folders = directory_watch_new(node->identity->directory, folders, ARRAY_COUNT(folders));
+}
+
+/* Only the second look halts. By then a removal has usually ended, and `catena server` has
+ * withdrawn a directory that is gone as a whole, so it does not start the node there again. */
+void own_disk_look(struct node *node)
+{
+    char text[sizeof node->halt_text];
+    if (node->folders == NULL || node->now_us < node->folders_due_us)
+        return;
+    node->folders_due_us = node->now_us + LOOK_EVERY_US;
+    const char *lost = directory_watch_look(node->folders);
+    if (lost != NULL && node->lacked_folder)
+        node_halt(node, ERR_DISK_LOST,
+                  text_format(text, sizeof text,
+                              "%.300s/%s was deleted, moved or replaced while the node ran. If it "
+                              "was moved, put it back. Otherwise the next start fetches what is "
+                              "missing from other replicas",
+                              node->identity->directory, lost));
+    node->lacked_folder = lost != NULL;
 }

@@ -20,6 +20,7 @@
 #include "base/store/value_log/value_log.h"
 #include "base/system/clock.h"
 #include "base/system/directory_lock.h"
+#include "base/system/directory_watch.h"
 #include "base/system/host.h"
 #include "base/system/release.h"
 #include "base/text.h"
@@ -666,26 +667,14 @@ static enum err start(struct worker *worker)
     err = start_core(worker);
     if (err == ERR_CORRUPT)
         err = start_core_recovered(worker);
-    if (err == ERR_OK)
-        start_threads(worker);
-    return err;
+    if (err != ERR_OK)
+        return err;
+    own_disk_watch(&worker->node);
+    start_threads(worker);
+    return ERR_OK;
 }
 
 /* ---- the end ---- */
-
-static void log_counters(struct node *node)
-{
-    struct store_writer_stats store = store_writer_stats(node->writer);
-    struct chunk_reader_stats chunks = chunk_reader_stats(node->reader);
-    log_info("counters",
-             "batches=%llu writes=%llu syncs=%llu chunks_served=%llu chunks_corrupt=%llu "
-             "refused_types=%llu refused_busy=%llu lost_sends=%llu",
-             (unsigned long long)store.batches, (unsigned long long)store.writes,
-             (unsigned long long)store.syncs, (unsigned long long)chunks.served,
-             (unsigned long long)chunks.corrupt, (unsigned long long)node->counters.refused_types,
-             (unsigned long long)node->counters.refused_busy,
-             (unsigned long long)node->counters.lost_sends);
-}
 
 /* The core first falls silent, then everything that was handed to the store is written, then the
  * network goes: threads that still post replies need it. */
@@ -693,7 +682,7 @@ static void stop(struct worker *worker)
 {
     struct node *node = &worker->node;
     if (node->writer != NULL)
-        log_counters(node);
+        node_figures_log(node);
     /* After a failed write the store must not be touched again, not even to close it: RocksDB would
      * try to write out what it holds. */
     if (node->is_halted && (node->halt_err == ERR_DISK_LOST || node->halt_err == ERR_NO_SPACE ||
@@ -730,6 +719,7 @@ static void stop(struct worker *worker)
     node_inbound_release(node);
     mailbox_release(&node->mailbox); /* its scans may have iterators */
     kv_store_close(worker->store);
+    directory_watch_free(node->folders);
     directory_lock_free(worker->values_lock);
     identity_close(node->identity);
 }

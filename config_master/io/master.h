@@ -29,10 +29,14 @@ struct master_scrub {
     atomic_uint order;
     /* From the writer to the loop: the order above the low 8 bits, which are WIRE_STORE_*. */
     _Atomic uint64_t result;
+    atomic_bool has_lost_directory;
     /* The loop's. */
     uint64_t asked_us; /* 0: never */
     uint64_t reported;
+    uint64_t look_due_us;
     /* The writer's. */
+    struct directory_watch *directory;
+    struct directory_watch *stores;
     uint32_t repairs;     /* of the store, as last seen */
     uint64_t repaired_us; /* 0: never */
 };

@@ -3,7 +3,9 @@
 #include <limits.h>
 #include <sys/stat.h>
 
+#include "base/contract.h"
 #include "base/system/clock.h"
+#include "base/system/directory_watch.h"
 #include "config_master/io/master.h"
 
 enum {
@@ -14,6 +16,45 @@ enum {
 };
 
 static const uint64_t SECOND_US = 1000000;
+
+/* A store that is written again is a new folder. */
+static void watch_stores(struct master *master)
+{
+    static const char *const stores[] = {"store", "store.copy"};
+    directory_watch_free(master->scrub.stores);
+    master->scrub.stores =
+        directory_watch_new(master->settings->own.directory, stores, ARRAY_COUNT(stores));
+}
+
+void master_scrub_begin(struct master *master)
+{
+    static const char *const itself[] = {"."};
+    master->scrub.directory = directory_watch_new(master->settings->own.directory, itself, 1);
+    watch_stores(master);
+}
+
+void master_scrub_end(struct master *master)
+{
+    directory_watch_free(master->scrub.directory);
+    directory_watch_free(master->scrub.stores);
+}
+
+static void look_at_directory(struct master *master)
+{
+    char text[PATH_MAX];
+    struct master_scrub *scrub = &master->scrub;
+    if (atomic_load(&scrub->has_lost_directory))
+        master_halt(
+            master, ERR_DISK_LOST,
+            text_format(text, sizeof text,
+                        "%.200s was deleted, moved or replaced while the master ran. Put it "
+                        "back, or replace this master (docs/guides/troubleshooting.md)",
+                        master->settings->own.directory));
+    if (master->now_us < scrub->look_due_us)
+        return;
+    scrub->look_due_us = master->now_us + SECOND_US;
+    store_writer_ask_idle(master->writer);
+}
 
 void master_scrub_look(struct master *master)
 {
@@ -27,6 +68,7 @@ void master_scrub_look(struct master *master)
                                                   .scrub_order = (uint32_t)(result >> FLAG_BITS)});
         master_step(master, &tick);
     }
+    look_at_directory(master);
     uint32_t order = server_scrub_order(master->server);
     uint64_t every_ms =
         (result & WIRE_STORE_DAMAGED) != 0 ? MASTER_SCRUB_RETRY_MS : MASTER_SCRUB_EVERY_MS;
@@ -52,13 +94,19 @@ static bool is_recent_replacement(const char *directory)
 enum err master_scrub_run(struct master *master)
 {
     struct master_scrub *scrub = &master->scrub;
+    if (directory_watch_look(scrub->directory) != NULL) {
+        atomic_store(&scrub->has_lost_directory, true);
+        transport_wake(master->transport);
+        return ERR_DISK_LOST;
+    }
     /* A write can make a repair too. */
-    if (!atomic_exchange(&scrub->is_asked, false) &&
+    if (!atomic_exchange(&scrub->is_asked, false) && directory_watch_look(scrub->stores) == NULL &&
         scrub->repairs == store_pair_repairs(master->store))
         return ERR_OK;
     uint64_t result = (uint64_t)atomic_load(&scrub->order) << FLAG_BITS | WIRE_STORE_SCRUBBED;
     bool is_intact = false;
     enum err err = store_pair_verify(master->store, &is_intact);
+    watch_stores(master);
     struct small_files_result files = small_files_verify();
     if (files.rewritten > 0 || scrub->repairs != store_pair_repairs(master->store))
         scrub->repaired_us = clock_boot_us();

@@ -500,6 +500,7 @@ static void start_writer(struct process *process)
         .group_bytes_max = GROUP_BYTES_MAX,
         .group_batches_max = GROUP_BATCHES_MAX,
     };
+    master_scrub_begin(&process->master);
     process->master.writer = store_writer_new(&writer);
     master_figures_begin(process->master.figures);
 }
@@ -554,6 +555,7 @@ static void stop(struct process *process)
     struct master *master = &process->master;
     master_figures_close(master->figures);
     store_writer_free(master->writer);
+    master_scrub_end(master);
     /* After a failed write the store must not be touched again, not even to close it: RocksDB would
      * try to write out what it holds. */
     if (process->is_write_failed)

@@ -77,7 +77,8 @@ Every event that the programs log. A log line has the time, the level, the event
     time=2026-01-31T12:00:00.123Z level=info event=peer_up node=3
 
 Event names are stable, so you can search for them and alert on them. The wording of the field `text` may change.
-[monitoring.md](../guides/monitoring.md#logs) says where the logs are; [troubleshooting.md](../guides/troubleshooting.md) has the remedies.
+[monitoring.md](../guides/monitoring.md#logs) says where the logs are;
+[troubleshooting.md](../guides/troubleshooting.md) has the remedies.
 """
 
 ALARMS_HEAD = """## Chain alarms

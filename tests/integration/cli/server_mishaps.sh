@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# Cases of server.sh: too many clients, and an option that was left over.
+# Cases of server.sh: too many clients, an option that was left over, and files that are deleted while it runs.
 
 is_crowded() { [ "$(http --max-time 3 127.0.0.1:8333/_catena/health/live)" = 000 ]; }
 
@@ -30,4 +30,89 @@ case_restore_left_over() {
     mount --bind shelf a
     await ready && check_files && stop server
     ! grep -E 'event=restor(ed|ing)' log || complain "the master was restored"
+}
+
+is_whole() { catena health -q replicated && catena status --check; }
+is_scrubbing() { catena status --json | jq -e 'any(.scrubs[]; .node == 103 and .is_running)'; }
+has_started() { [ "$(grep -c 'event=started id=.* supervisor=' log)" -gt "$1" ]; }
+# The process stands still meanwhile, or it may create a file in a folder that is being removed.
+behind_back_of() { # PROCESS COMMAND...
+    local pid
+    pid=$(sed -nE "s/.* process=$1 event=started .* pid=([0-9]+).*/\1/p" log | tail -n 1)
+    kill -STOP "$pid" || die "$1 does not run"
+    must "${@:2}"
+    kill -CONT "$pid"
+}
+# COMMAND... takes FOLDER from NODE, which stops, starts again and is filled.
+loses() { # NODE FOLDER COMMAND...
+    local starts
+    starts=$(grep -c 'event=started id=.* supervisor=' log)
+    behind_back_of "node-$1" "${@:3}"
+    until_true 30 "node $1 misses $2" grep "$2 was deleted" log
+    until_true 30 "the node starts again" has_started "$starts"
+    until_true 90 "the host is whole" is_whole
+    check_files
+}
+
+case_emptied() {
+    local held
+    disk a && disk b && disk c
+    serve a b c && await replicated && store_files
+    loses 103 c/node/store rm -r c/*
+    until_true 30 "the server notices" grep 'directory_emptied directory=.*/c' log
+    must test -f c/volume -a -f c/volume.copy -a -S c/server.sock
+    refused 1 'in use' catena server c
+    stop server
+    serve a b c && await replicated && stop server
+    ! grep directory_out_of_service log || complain "the next start lacks a disk"
+
+    say "the only master does not begin a new cluster"
+    serve a b c && await replicated
+    held=("$(child node-101)" "$(child master)")
+    kill -STOP "${held[@]}" # so that neither is started again before the server has noticed
+    mkdir a/.removed && mv a/* a/.removed && rm -rf a/.removed
+    until_true 30 "the server notices" grep 'directory_emptied directory=.*/a' log
+    kill -CONT "${held[@]}"
+    until_true 60 "the server asks for a restore" grep 'no directory holds the master.*--restore' log
+    # shellcheck disable=SC2154 # daemons.sh sets it
+    wait "${pid_of[server]}"
+    is 1 $?
+    serve --restore b/master.backup a b c && await replicated && check_files && stop server
+}
+
+case_folders_deleted() {
+    disk a && disk b && disk c
+    serve a b c && await replicated && store_files && stop server
+    serve a b c && await replicated
+    loses 102 b/node/store/journal rm -r b/node/store/journal
+    loses 103 c/node/store/values rm -r c/node/store/values
+    loses 102 b/node/store rm -r b/node/store
+    mv a/master/store a/master/moved
+    until_true 30 "the master writes its store again" grep 'store_rewritten dir=.*/a/master/store' log
+    say "what was only renamed is kept"
+    find a/node/store/values -name '*.seg' -printf '%f\n' >segments
+    loses 101 a/node/store mv a/node a/node.old
+    must test -s segments
+    (cd a/node.old/store/values && xargs ls) <segments >/dev/null || complain "values were deleted"
+    mv a/master a/master.old
+    until_true 30 "the master stops" grep 'a/master was deleted' log
+    must test -f a/master.old/store/CURRENT
+    stop server
+}
+
+# The node returns without a record of any pass, which is not the end of the one that was ordered.
+case_emptied_in_scrub() {
+    local scrub status=0
+    disk a && disk b && disk c
+    serve a b c && await replicated && store_files
+    must catena admin scrub --wait
+    catena admin scrub 103 --wait --rate 1KiB >scrubbed 2>&1 &
+    scrub=$!
+    until_true 30 "the pass runs" is_scrubbing
+    mv c/node c/node.old
+    kill -KILL "$(child node-103)"
+    wait "$scrub" || status=$?
+    is 1 "$status"
+    must grep 'node 103 was stopped' scrubbed
+    stop server
 }

@@ -22,11 +22,14 @@ enum { POLL_MS = 200, REPAIR_BEGINS_MS = 600000 };
  */
 enum { SCRUB_FULL_MS = 10000 };
 
-/* A node's pass that is waited for: over when another one than before is the last complete one. */
+/* A node's pass that is waited for: over when a later one than before is the last complete one. A
+ * node that has lost its disk reports none. */
 struct pass {
     uint32_t node;
     uint64_t before_ms; /* last_begun_ms before it was asked for */
+    bool is_known;      /* the node has reported its scrub, so that and corrupt_before are set */
     bool is_over;
+    bool had_damage;         /* when the node last reported its end */
     uint64_t full_since_ms;  /* since when it has waited for disk space; 0: it does not */
     uint64_t corrupt_before; /* fragments that the node had found earlier */
     bool has_bad_fragments;  /* it has found more since */
@@ -86,19 +89,28 @@ static void warn_of_absent_nodes(const struct waiting *waiting)
     }
 }
 
+static void note_before(const struct catena_cluster *cluster, const struct catena_scrub *scrub,
+                        uint64_t before_ms, struct pass *pass)
+{
+    pass->is_known = true;
+    pass->before_ms = before_ms;
+    pass->corrupt_before = cluster->fragment_scrubs[scrub - cluster->scrubs].corrupt;
+}
+
 /* Before the order: a small node is done before we look. */
 static void note_passes(struct waiting *waiting, uint32_t node)
 {
     const struct catena_cluster *cluster = waiting->cluster;
-    waiting->passes = cli_alloc((cluster->scrub_count + 1) * sizeof *waiting->passes);
-    for (size_t i = 0; i < cluster->scrub_count; i++) {
-        const struct catena_scrub *scrub = &cluster->scrubs[i];
-        const struct catena_node *found = view_node(cluster, scrub->node);
-        if ((node == 0 || node == scrub->node) && found != NULL && view_node_is_alive(found))
-            waiting->passes[waiting->pass_count++] =
-                (struct pass){.node = scrub->node,
-                              .before_ms = scrub->last_begun_ms,
-                              .corrupt_before = cluster->fragment_scrubs[i].corrupt};
+    waiting->passes = cli_alloc((cluster->node_count + 1) * sizeof *waiting->passes);
+    for (size_t i = 0; i < cluster->node_count; i++) {
+        const struct catena_node *found = &cluster->nodes[i];
+        if ((node != 0 && node != found->node) || !view_node_is_alive(found))
+            continue;
+        const struct catena_scrub *scrub = view_scrub(cluster, found->node);
+        struct pass *pass = &waiting->passes[waiting->pass_count++];
+        *pass = (struct pass){.node = found->node};
+        if (scrub != NULL)
+            note_before(cluster, scrub, scrub->last_begun_ms, pass);
     }
 }
 
@@ -184,14 +196,26 @@ static enum cli_exit look(struct waiting *waiting, struct progress *progress, bo
             is_moving = true;
             continue;
         }
-        pass->is_over = pass->is_over || scrub->last_begun_ms != pass->before_ms;
+        if (!pass->is_known) /* it has the order by now: that pass runs, or was the last */
+            note_before(waiting->cluster, scrub, scrub->is_running ? scrub->last_begun_ms : 0,
+                        pass);
+        bool has_ended = scrub->last_begun_ms > pass->before_ms;
+        pass->is_over = pass->is_over || has_ended;
         if (!pass->is_over && !scrub->is_running)
-            return cli_error(waiting->cli, CLI_FAILED,
-                             "admin scrub: the scrub of node %" PRIu32 " was stopped", pass->node);
+            return cli_error(
+                waiting->cli, CLI_FAILED,
+                "admin scrub: the scrub of node %" PRIu32
+                " was stopped, or the node has lost its data: see catena status and its log",
+                pass->node);
         done += pass->is_over ? scrub->last_bytes : scrub->bytes_done;
         total += pass->is_over ? scrub->last_bytes : scrub->bytes;
         bool is_node_moving = !pass->is_over;
+        size_t found = waiting->found;
         count_damages(waiting, scrub, &is_node_moving);
+        if (has_ended)
+            pass->had_damage = waiting->found > found;
+        else /* the node may have forgotten it since */
+            waiting->found += pass->had_damage;
         count_fragments(waiting, pass, scrub);
         if (is_held_by_full_disk(pass, scrub))
             waiting->full_node = pass->node; /* a resync to it waits too */

@@ -67,9 +67,10 @@ void server_open_sockets(struct server *server)
     for (size_t i = 0; i < server->volumes.listed; i++) {
         const struct volume *volume = &server->volumes.items[i];
         int former = server->sockets[volume->slot]; /* no other thread changes it */
-        if ((former >= 0) == (i < server->volumes.count))
+        bool is_wanted = i < server->volumes.count;
+        if (is_wanted ? former >= 0 && volume_has(volume, SERVER_SOCKET_NAME) : former < 0)
             continue;
-        int fd = former >= 0 ? -1 : server_socket_listen_in(volume->directory);
+        int fd = is_wanted ? server_socket_listen_in(volume->directory) : -1;
         server_lock(server);
         server->sockets[volume->slot] = fd;
         server_unlock(server);

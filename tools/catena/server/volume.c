@@ -211,6 +211,12 @@ static bool may_contain(const char *directory, const char *name)
     return contains(directory, name) || (errno != ENOENT && errno != ENOTDIR && errno != EACCES);
 }
 
+static bool lacks_record(const char *directory)
+{
+    return !may_contain(directory, "volume") &&
+           !may_contain(directory, "volume" SMALL_FILE_COPY_SUFFIX);
+}
+
 static bool is_dangling_link(const char *path)
 {
     struct stat status;
@@ -320,8 +326,7 @@ static enum volume_state admit(struct volume *volume, const struct inventory *in
 {
     char text[PATH_MAX + 256] = "the path of a directory is too long";
     const char *directory = volume->directory;
-    bool is_new = !may_contain(directory, "volume") &&
-                  !may_contain(directory, "volume" SMALL_FILE_COPY_SUFFIX);
+    bool is_new = lacks_record(directory);
     if (is_new && !check_is_mounted(directory, inventory, why))
         return VOLUME_MISSING;
     enum volume_state state = is_new ? make_directory(directory, why) : VOLUME_IN_SERVICE;
@@ -383,6 +388,21 @@ bool volume_still_works(const struct volume *volume, bool is_suspect, struct tex
     if (!works(volume->directory, is_suspect, why))
         return false;
     return values == NULL || works(values, is_suspect && contains(values, "values/owner"), why);
+}
+
+bool volume_was_emptied(const struct volume *volume)
+{
+    return volume->is_verified && !volume->is_outdated && lacks_record(volume->directory) &&
+           volume_is_in_place(volume);
+}
+
+bool volume_lock_again(struct volume *volume, struct text *why)
+{
+    char text[PATH_MAX + 256] = "";
+    directory_lock_free(volume->lock);
+    volume->lock = NULL;
+    return directory_lock_take(volume->directory, &volume->lock, text, sizeof text) == ERR_OK ||
+           fail_because(why, "%s", text);
 }
 
 void volume_withdraw(struct volume *volume, enum volume_state state, const char *problem)

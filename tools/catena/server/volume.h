@@ -58,6 +58,10 @@ void volume_admit(struct volume *volume, const struct inventory *inventory);
 bool volume_still_works(const struct volume *volume, bool is_suspect, struct text *why);
 /* False: the path no longer leads to the directory that was locked. */
 bool volume_is_in_place(const struct volume *volume);
+/* It is in place, but both copies of the record that was stored are gone. */
+bool volume_was_emptied(const struct volume *volume);
+/* For such a one: its lock file is gone too. False: `why` has the problem. */
+bool volume_lock_again(struct volume *volume, struct text *why);
 /* Unlocks it, so that its disk can be unmounted. */
 void volume_withdraw(struct volume *volume, enum volume_state state, const char *problem);
 

@@ -24,7 +24,7 @@ struct volumes {
 
     size_t home;           /* index of the home, or of its successor if it is absent */
     size_t home_slot;      /* of that directory */
-    uint32_t home_changes; /* how often another directory has become that, since the start */
+    uint32_t home_changes; /* how often that has changed or was emptied, since the start */
     uint32_t home_node;    /* as stored; 0: this host has never had a master */
     uint32_t generation;
     struct uuid cluster; /* zero: all directories are new */

@@ -323,6 +323,19 @@ static bool readmit(struct volumes *volumes, struct volume *volume, uint32_t hos
     return volume->state == VOLUME_IN_SERVICE;
 }
 
+/* It keeps its node, which stops by itself and starts empty (R131). The next plan stores the host's
+ * files again. A master that it held is lost like one on a failed disk. */
+static bool take_emptied(struct volumes *volumes, struct volume *volume, struct text *why)
+{
+    char text[QUOTED_SIZE];
+    log_error("directory_emptied", "directory=%s", quoted(volume->directory, text));
+    (void)inventory_add_event(&volumes->inventory, INVENTORY_FOUND_EMPTY, volume->directory,
+                              clock_wall_ms());
+    if (volume->slot == volumes->home_slot && !volume_has_master(volume))
+        volumes->home_changes++;
+    return volume_lock_again(volume, why);
+}
+
 /* The last directory stays, for its node may still serve reads. */
 static enum volumes_change check_in_service(struct volumes *volumes, struct volume *volume,
                                             bool is_suspect, struct text *error)
@@ -330,6 +343,10 @@ static enum volumes_change check_in_service(struct volumes *volumes, struct volu
     struct text why = {0};
     enum volumes_change change = VOLUMES_SAME;
     bool has_failed = !volume_still_works(volume, is_suspect, &why);
+    if (!has_failed && volume_was_emptied(volume)) {
+        has_failed = !take_emptied(volumes, volume, &why);
+        change = VOLUMES_CHANGED;
+    }
     bool is_gone = has_failed && !volume_is_in_place(volume);
     if (has_failed && count_recorded(volumes) > (volume->record.node != 0)) {
         volume_withdraw(volume, is_gone ? VOLUME_MISSING : VOLUME_FAILED, text_cstr(&why));
