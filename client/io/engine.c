@@ -11,8 +11,8 @@
  * Users' callbacks run on the library's threads only, never inside a call of the user's, who may
  * hold locks that the callback wants: a thread of the user's that meets the end of a call leaves it
  * to the client's own thread. */
-#include "base/system/release.h"
 #include "client/io/engine.h"
+#include "base/system/release.h"
 
 #include <errno.h>
 #include <stdlib.h>

@@ -5,8 +5,8 @@
 #include "base/slice.h"
 
 /* Looks `name` (a file name, path or key) up in /etc/mime.types, which is read at the first call.
- * Without that file, it uses the tarball's copy. Returns NULL if the extension is unknown or neither
- * can be read. The result is valid until the process ends. Thread-safe. */
+ * Without that file, it uses the tarball's copy. Returns NULL if the extension is unknown or
+ * neither can be read. The result is valid until the process ends. Thread-safe. */
 const char *content_type_of(const char *name);
 
 /* A parsed mime.types: lines of "TYPE EXTENSION...", with '#' starting a comment. Lines whose type
