@@ -12,7 +12,6 @@
  * hold locks that the callback wants: a thread of the user's that meets the end of a call leaves it
  * to the client's own thread. */
 #include "client/io/engine.h"
-#include "base/system/release.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -21,6 +20,7 @@
 
 #include "base/contract.h"
 #include "base/features.h"
+#include "base/system/release.h"
 #include "base/tls/certificate.h"
 #include "client/io/client.h"
 #include "client/io/direct.h"

@@ -473,7 +473,7 @@ expect 0 ls
 
 section "cluster"
 expect 0 version
-expect_out '^  node    3 .*  [0-9.]+  feature level [0-9]+$'
+expect_out '^  node    3 .*  [0-9.]+(-dev[^ ]*)?  feature level [0-9]+$'
 expect 0 version --json
 expect_json '(.processes | length == 6 and all(.error == null and .differs == false and .release == "'"$("$bin/catena" --version | cut -d' ' -f2)"'"))'
 expect 6 version --masters 127.0.0.1:1 --timeout 500ms
