@@ -24,6 +24,7 @@ for program in catena-master catena-node catena-gateway catena-bench catena-moun
     [ ! -x "$bin/$program" ] || learn $program
 done
 [ ! -x "$bin/catena-chaos" ] || for command in run campaign check s3 load; do learn catena-chaos $command; done
+[ ! -x tools/release ] || bin=tools learn release
 for command in $("$bin/catena" --help | awk '/^  [a-z]+ +[A-Z]/ { print $1 }'); do
     learn catena "$command"
 done
