@@ -2,6 +2,7 @@
 """Policies and other settings of buckets as boto3 sets them and two gateways follow them. Usage: s3_policy.py HTTP HTTP-OF-ANOTHER HTTPS"""
 
 import json
+import re
 import sys
 import time
 
@@ -12,6 +13,7 @@ from botocore.config import Config
 from botocore.exceptions import ClientError
 
 from s3_harness import SECRET, check, finish, section
+from s3_signer import Client
 
 one, two, secure = sys.argv[1:4]
 BUCKET = "policies"
@@ -277,9 +279,10 @@ def tags_of_that_version_count(when):
           ["AccessDenied"] * 2 and refusal(strangers[1].get_object, **old, **shown_now) is None)
     check(f"as a source too {when}", [refusal(owner.copy_object, Bucket=KEPT, Key="copy", CopySource=old | which) for which in (hidden, shown_now)] ==
           ["AccessDenied", None])
-    items = [{"Key": "a"} | hidden | more for more in ({}, {"ETag": "0"})]
-    answer = owner.delete_objects(Bucket=KEPT, Delete={"Objects": items})
-    check(f"and in a batch {when}", [item["Code"] for item in answer.get("Errors", [])] == ["AccessDenied"] * 2, answer)
+    # Not through boto3: the one of Debian 12 does not know ETag here.
+    items = "".join(f"<Object><Key>a</Key><VersionId>{hidden['VersionId']}</VersionId>{more}</Object>" for more in ("", "<ETag>0</ETag>"))
+    answer = Client(one, "AKIATEST", SECRET).request("POST", KEPT, parameters={"delete": ""}, body=f"<Delete>{items}</Delete>".encode())
+    check(f"and in a batch {when}", re.findall(rb"<Code>(\w+)", answer.body) == [b"AccessDenied"] * 2, answer.body)
 
 
 soon("the newest is shown", lambda: refusal(strangers[1].get_object, **old) is None)
