@@ -167,6 +167,8 @@ static void count_down(struct cm_core *core, const struct cm_node *node)
     if ((left_s > 0 && (left_s < 60 || left_s > node->maintenance_s / 4 * 3)) ||
         core->now_us < live->maintenance_due_us)
         return;
+    if (left_s == 0 && cm_return_end_us(core, node) > core->now_us)
+        return; /* a maintenance of 0 s would also end that wait (R156) */
     live->maintenance_due_us = core->now_us + core->options.lease_us; /* or it got lost */
     struct cm_item item = {.kind = CM_ITEM_NODE_MAINTENANCE};
     item.u.node_maintenance.node = node->id;

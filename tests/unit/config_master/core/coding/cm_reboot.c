@@ -174,6 +174,18 @@ START_TEST(a_clean_stop_that_only_a_follower_heard_of_counts_when_it_leads)
 }
 END_TEST
 
+START_TEST(a_maintenance_that_runs_out_does_not_shorten_the_wait)
+{
+    begin("abcdefgh", "2+1");
+    ck_assert_int_eq(admin(WIRE_ADMIN_NODE_MAINTENANCE, 1, 4, ""), ERR_OK);
+    stop_cleanly(1);
+    expect_no_rebuild_for(WAIT_S - 2);
+    run_s(10);
+    ck_assert(slots_of(1) == 0 && status()->maintenances_count == 0);
+    world_release(&world);
+}
+END_TEST
+
 START_TEST(an_operator_can_end_the_wait)
 {
     begin("abcdefgh", "2+1");
@@ -291,8 +303,8 @@ SUITE_MAIN("cm_reboot", a_host_that_leaves_is_awaited_even_without_a_margin,
            disks_that_fail_one_after_the_other_are_no_host_that_leaves,
            a_clean_stop_is_maintenance_until_the_node_is_back,
            a_clean_stop_that_only_a_follower_heard_of_counts_when_it_leads,
-           an_operator_can_end_the_wait, a_rebuild_leaves_clients_their_space,
-           a_rebuild_ends_when_clients_fill_its_disk,
+           a_maintenance_that_runs_out_does_not_shorten_the_wait, an_operator_can_end_the_wait,
+           a_rebuild_leaves_clients_their_space, a_rebuild_ends_when_clients_fill_its_disk,
            a_replaced_disk_is_refilled_in_a_cluster_that_is_nearly_full,
            a_host_that_returns_after_the_rebuild_gets_the_slots_that_it_stores,
            a_node_that_returns_after_the_rebuild_copies_no_slot_and_then_all_is_quiet)
