@@ -121,7 +121,7 @@ static void plan_replicated(struct cn_core *core, struct cn_coding_task *task, u
     enum cn_chunk_form form = cn_chunk_form_of(&core->kv, name, &stub);
     if (form == CN_CHUNK_STUB) {
         plan_orphan(core, task, &stub);
-    } else if (form == CN_CHUNK_ABSENT && !is_referenced(core, task, name)) {
+    } else if (!is_referenced(core, task, name)) {
         task->span.first = limit; /* the object was deleted while it was queued */
     } else {
         (void)cn_bad_add(core, task->chain, name.upload, name.index);
