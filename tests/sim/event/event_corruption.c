@@ -434,24 +434,29 @@ static void discard_unreadable(struct world *world, const struct plan_row *row, 
 
 /* Every record stays intact somewhere, so a replica may call some lost for one reason only: as the
  * last one it had to apply an entry over a corrupt record. Then the operator restarts the chain. */
+void corruption_restart_if_tainted(struct world *world, const struct plan_row *row)
+{
+    uint32_t head = row->members[0].node;
+    const struct cn_core *core = sim_node_core(process_find(world, SIM_NODE, head));
+    struct cn_chain_view view;
+    if (core == NULL || !cn_core_view(core, row->chain, &view) || view.role != CN_ROLE_SINGLE ||
+        !view.is_tainted || !view.has_lost)
+        return;
+    events_submit(
+        (struct cl_submit){
+            .kind = CL_OP_ADMIN, .admin_op = WIRE_ADMIN_CHAIN_FORGET, .a = row->chain, .b = head},
+        answered, world);
+}
+
 static void look_for_lost_records(struct world *world, void *subject, uint64_t number)
 {
     (void)subject;
     (void)number;
     const struct cm_state *state = verify_leader_state(world);
     for (uint32_t c = 0; state != NULL && c < state->chain_count; c++) {
-        uint32_t head = state->chains[c].active.members[0].node;
-        const struct cn_core *core = sim_node_core(process_find(world, SIM_NODE, head));
-        struct cn_chain_view view;
         for (uint32_t id = 1; id <= world->options.nodes; id++)
             discard_unreadable(world, &state->chains[c].active, id);
-        if (core == NULL || !cn_core_view(core, c, &view) || view.role != CN_ROLE_SINGLE ||
-            !view.is_tainted || !view.has_lost)
-            continue;
-        events_submit(
-            (struct cl_submit){
-                .kind = CL_OP_ADMIN, .admin_op = WIRE_ADMIN_CHAIN_FORGET, .a = c, .b = head},
-            answered, world);
+        corruption_restart_if_tainted(world, &state->chains[c].active);
     }
     world_plan(world, LOOK_US, look_for_lost_records, NULL, 0);
 }

@@ -5,10 +5,12 @@
 
 #include "base/contract.h"
 #include "chainnode/core/format/key_list.h"
+#include "config_master/core/state/cm_state.h"
 #include "tests/sim/coding/coding.h"
+#include "tests/sim/event/events.h"
 #include "tests/sim/fault/faults.h"
 
-enum { SECTOR_RECORDS_MAX = 8, READS_BEFORE_MAX = 300 };
+enum { SECTOR_RECORDS_MAX = 8, READS_BEFORE_MAX = 300, LOOK_US = 3000000 };
 
 static struct {
     const struct sim_process *sector_node; /* NULL: there is no sector */
@@ -243,11 +245,28 @@ static void next_fault(struct world *world, void *subject, uint64_t number)
     world_plan(world, world_draw(world, 100000, 1000000), next_fault, NULL, 0);
 }
 
+/* R60: the other replicas may fail while the sector is unreadable. A record that the last one then
+ * replaces unread stays in its checksum, also after the sector has healed. */
+static void look_for_tainted_chains(struct world *world, void *subject, uint64_t number)
+{
+    (void)subject;
+    (void)number;
+    const struct cm_state *state = verify_leader_state(world);
+    for (uint32_t c = 0; state != NULL && c < state->chain_count; c++) {
+        const struct plan_row *row = &state->chains[c].active;
+        if (row->members_count == 1 && reads.nodes[row->members[0].node].sector_count > 0)
+            corruption_restart_if_tainted(world, row);
+    }
+    world_plan(world, LOOK_US, look_for_tainted_chains, NULL, 0);
+}
+
 void fault_reads_begin(struct world *world)
 {
     memset(&reads, 0, sizeof reads);
-    if (world->options.bad_reads)
-        world_plan(world, world_draw(world, 100000, 1000000), next_fault, NULL, 0);
+    if (!world->options.bad_reads)
+        return;
+    world_plan(world, world_draw(world, 100000, 1000000), next_fault, NULL, 0);
+    world_plan(world, LOOK_US, look_for_tainted_chains, NULL, 0);
 }
 
 void fault_reads_end(void)
