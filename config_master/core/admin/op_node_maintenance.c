@@ -4,6 +4,7 @@
 #include "config_master/core/admin/request.h"
 #include "config_master/core/coding/checks.h"
 #include "config_master/core/leader/context.h"
+#include "config_master/core/leader/patience.h"
 #include "config_master/core/state/apply_context.h"
 #include "config_master/core/state/node_return.h"
 
@@ -39,6 +40,7 @@ void cm_op_node_maintenance(struct cm_core *core, struct cm_request *request)
     struct cm_item item = {.kind = CM_ITEM_NODE_MAINTENANCE};
     item.u.node_maintenance.node = node->id;
     item.u.node_maintenance.seconds = (uint32_t)request->b;
+    cm_patience_maintenance_proposed(core, node->id);
     cm_request_propose(core, request, &item);
     cm_coding_await(core, request->id);
 }
@@ -53,7 +55,8 @@ void cm_apply_node_maintenance(struct cm_apply *apply, const struct cm_item *ite
         return;
     }
     node->maintenance_s = item->u.node_maintenance.seconds;
-    if (node->maintenance_s == 0)
+    /* R156: only an operator ends the wait for the node. The leader's countdown has no nonce. */
+    if (node->maintenance_s == 0 && item->nonce != 0)
         cm_return_raise(apply, node, CM_RETURN_GIVEN_UP);
     if (apply->observer != NULL && apply->observer->on_maintenance != NULL)
         apply->observer->on_maintenance(apply->observer->context, node->id);

@@ -144,6 +144,13 @@ void cm_patience_maintained(struct cm_core *core, uint32_t id)
             node->maintenance_s == 0 ? 0 : core->now_us + node->maintenance_s * 1000000ull;
 }
 
+void cm_patience_maintenance_proposed(struct cm_core *core, uint32_t id)
+{
+    struct cm_live *live = cm_live(core, id);
+    if (live != NULL)
+        live->maintenance_due_us = core->now_us + core->options.lease_us; /* or it got lost */
+}
+
 uint64_t cm_maintenance_end_us(const struct cm_core *core, const struct cm_node *node)
 {
     const struct cm_live *live = map_get(&core->lives, node->id);
@@ -167,9 +174,7 @@ static void count_down(struct cm_core *core, const struct cm_node *node)
     if ((left_s > 0 && (left_s < 60 || left_s > node->maintenance_s / 4 * 3)) ||
         core->now_us < live->maintenance_due_us)
         return;
-    if (left_s == 0 && cm_return_end_us(core, node) > core->now_us)
-        return; /* a maintenance of 0 s would also end that wait (R156) */
-    live->maintenance_due_us = core->now_us + core->options.lease_us; /* or it got lost */
+    cm_patience_maintenance_proposed(core, node->id);
     struct cm_item item = {.kind = CM_ITEM_NODE_MAINTENANCE};
     item.u.node_maintenance.node = node->id;
     item.u.node_maintenance.seconds = (uint32_t)left_s;

@@ -31,6 +31,8 @@ void cm_patience_grow(struct cm_core *core);
 void cm_patience_removed(struct cm_core *core, uint32_t node);
 /* A node's maintenance began, goes on or ended; on every master. */
 void cm_patience_maintained(struct cm_core *core, uint32_t node);
+/* The leader has proposed a change of it, which the countdown must not overwrite. */
+void cm_patience_maintenance_proposed(struct cm_core *core, uint32_t id);
 /* The node's published state has changed; on every master. */
 void cm_patience_node_changed(struct cm_core *core, const struct cm_node *node);
 void cm_patience_tick(struct cm_core *core);

@@ -186,6 +186,37 @@ START_TEST(a_maintenance_that_runs_out_does_not_shorten_the_wait)
 }
 END_TEST
 
+START_TEST(a_maintenance_that_runs_out_as_the_stop_is_committed_does_not_either)
+{
+    begin("abcdefgh", "2+1");
+    ck_assert_int_eq(admin(WIRE_ADMIN_NODE_MAINTENANCE, 1, 2, ""), ERR_OK);
+    world.holds_log = true;
+    stop_cleanly(1);
+    run_s(2);
+    world.holds_log = false;
+    world_commit(&world);
+    ck_assert_uint_eq(cm_state_node(cm_core_state(world.core), 1)->maintenance_s, 0);
+    expect_no_rebuild_for(WAIT_S - 2);
+    world_release(&world);
+}
+END_TEST
+
+START_TEST(a_maintenance_that_runs_out_does_not_undo_its_renewal)
+{
+    begin("abcdefgh", "2+1");
+    ck_assert_int_eq(admin(WIRE_ADMIN_NODE_MAINTENANCE, 1, 2, ""), ERR_OK);
+    world_run(&world, 800000); /* its last second counts as over */
+    world.holds_log = true;
+    world_admin(&world, world_connect(&world, WIRE_ROLE_CLIENT, 0, 0), WIRE_ADMIN_NODE_MAINTENANCE,
+                1, 600, "", 0);
+    world_run(&world, 500000);
+    world.holds_log = false;
+    world_commit(&world);
+    ck_assert_uint_eq(cm_state_node(cm_core_state(world.core), 1)->maintenance_s, 600);
+    world_release(&world);
+}
+END_TEST
+
 START_TEST(an_operator_can_end_the_wait)
 {
     begin("abcdefgh", "2+1");
@@ -303,7 +334,9 @@ SUITE_MAIN("cm_reboot", a_host_that_leaves_is_awaited_even_without_a_margin,
            disks_that_fail_one_after_the_other_are_no_host_that_leaves,
            a_clean_stop_is_maintenance_until_the_node_is_back,
            a_clean_stop_that_only_a_follower_heard_of_counts_when_it_leads,
-           a_maintenance_that_runs_out_does_not_shorten_the_wait, an_operator_can_end_the_wait,
+           a_maintenance_that_runs_out_does_not_shorten_the_wait,
+           a_maintenance_that_runs_out_as_the_stop_is_committed_does_not_either,
+           a_maintenance_that_runs_out_does_not_undo_its_renewal, an_operator_can_end_the_wait,
            a_rebuild_leaves_clients_their_space, a_rebuild_ends_when_clients_fill_its_disk,
            a_replaced_disk_is_refilled_in_a_cluster_that_is_nearly_full,
            a_host_that_returns_after_the_rebuild_gets_the_slots_that_it_stores,
