@@ -1,12 +1,16 @@
 #include "config_master/core/leader/activation.h"
 
 #include "base/contract.h"
+#include "base/features.h"
 #include "base/planted.h"
 #include "config_master/core/leader/books.h"
 #include "config_master/core/leader/context.h"
+#include "config_master/core/leader/effects.h"
 #include "config_master/core/leader/lease.h"
 #include "config_master/core/leader/live.h"
 #include "config_master/core/leader/replan.h"
+
+enum { FEEDS_PER_COMMAND = 128 };
 
 /* R29, R31: whether what the step fences can surely not read any more; else wakes us up then. */
 static bool fences_are_over(struct cm_core *core, uint32_t number, const struct plan_step *step)
@@ -65,6 +69,61 @@ static bool is_heard(struct cm_core *core, uint32_t number, const struct plan_ro
 bool cm_activation_is_due(struct cm_core *core, uint32_t chain, const struct plan_step *step)
 {
     return fences_are_over(core, chain, step) && is_heard(core, chain, &step->row);
+}
+
+/* The tail checks cursors if its row lists the restart and it knows the level. It was heard after
+ * the decision, so it has been told a level that is older than that. */
+static bool is_restart_hidden(const struct cm_state *state, const struct cm_chain *chain)
+{
+    _Static_assert(FEATURES_CURSOR_EPOCHS == FEATURES_DELETION_RECORDS, "they begin together");
+    const struct plan_row *row = &chain->decided;
+    if (chain->mark_since <= chain->active.epoch)
+        return false;
+    return state->features < FEATURES_CURSOR_EPOCHS ||
+           row->version < state->deletions.first_ids.index || row->restarts_count == 0 ||
+           row->restarts[row->restarts_count - 1].epoch != chain->mark_since;
+}
+
+/* With items that masters of every release apply. Those leave a marked bucket alone, so its
+ * deletion is reverted; the client repeats it. */
+static void append_new_feed(struct cm_writer *writer, const struct cm_bucket *bucket)
+{
+    if (bucket->state == WIRE_BUCKET_DELETING) {
+        struct cm_item revert = {.kind = CM_ITEM_BUCKET_REVERT};
+        revert.u.bucket_end.bucket = bucket->id;
+        revert.u.bucket_end.marked_version = bucket->version;
+        cm_command_append(writer, &revert);
+    }
+    struct cm_item item = {.kind = CM_ITEM_BUCKET_HISTORY};
+    item.u.bucket_history.name = slice_of_text(bucket->name);
+    cm_command_append(writer, &item);
+    item.u.bucket_history.is_kept = true;
+    cm_command_append(writer, &item);
+}
+
+/* No watch of a later feed can begin before the activation: opening one waits for all heads. */
+uint64_t cm_activation_end_feeds(struct cm_core *core, uint32_t chain)
+{
+    const struct cm_state *state = core->state;
+    if (!is_restart_hidden(state, &state->chains[chain]))
+        return 0;
+    struct cm_writer writer;
+    cm_writer_init(&writer);
+    cm_command_begin(&writer);
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < state->bucket_count && count < FEEDS_PER_COMMAND; i++) {
+        const struct cm_bucket *bucket = state->buckets[i];
+        if (bucket->history == 0 || bucket->history > state->chains[chain].decided.version)
+            continue;
+        append_new_feed(&writer, bucket);
+        count++;
+    }
+    if (count == 0) {
+        cm_writer_release(&writer);
+        return 0;
+    }
+    TRACE(&core->options.trace, "feeds-ended chain=%u count=%u", chain, count);
+    return cm_propose(core, &writer);
 }
 
 void cm_activation_decided(struct cm_core *core, uint32_t chain)

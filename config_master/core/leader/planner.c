@@ -226,8 +226,15 @@ static void plan_chain(struct cm_core *core, uint32_t number, struct cm_facts *f
         plan_short_again(core, number);
         return;
     }
-    if (step.kind == PLAN_ACTIVATE && !cm_activation_is_due(core, number, &step))
-        return;
+    if (step.kind == PLAN_ACTIVATE) {
+        if (!cm_activation_is_due(core, number, &step))
+            return;
+        book->proposal = cm_activation_end_feeds(core, number);
+        if (book->proposal != 0) {
+            core->inflight++;
+            return;
+        }
+    }
     uint32_t leaver = cm_chain_is_short(&core->state->chains[number]) ? 0 : facts->input.evict;
     if (step.kind == PLAN_ADD_JOINER && leaver == 0)
         cm_candidates_count_join(core, &step.row);

@@ -756,7 +756,7 @@ struct buf *cm_restore_state(struct cm_restore *restore, uint64_t made_ms, uint6
     if (restore->former != NULL)
         cm_rebuild_adopt(state, restore->former, &restore->prng, made_ms, index);
     cm_evidence_apply(&restore->evidence, &restore->newest.pages[0].u.config, made_ms, state);
-    cm_without_restart(&restore->without, restore->rows, state);
+    cm_without_restart(&restore->without, restore->rows, state, index);
     cm_deletions_begin(state, known_version + 1);
     cm_restore_group_epochs(state, index);
     cm_restore_snapshot_gap(state, known_version, index);

@@ -84,13 +84,21 @@ static bool find_position(const struct cm_without *without, const struct plan_ro
 }
 
 void cm_without_restart(const struct cm_without *without, const struct plan_row *known,
-                        struct cm_state *state)
+                        struct cm_state *state, uint64_t index)
 {
     if (state->features < FEATURES_RESCUE || PLANTED(R164_NO_RESTART_RECORDED))
         return;
+    bool has_restart = false;
     for (uint32_t i = 0; i < state->chain_count; i++) {
         struct origin position;
-        if (find_position(without, &known[i], &position))
-            cm_restarts_add(&state->chains[i].active, position);
+        if (!find_position(without, &known[i], &position))
+            continue;
+        cm_restarts_add(&state->chains[i].active, position);
+        has_restart = true;
     }
+    if (!has_restart || state->features >= FEATURES_CURSOR_EPOCHS)
+        return;
+    for (uint32_t i = 0; i < state->bucket_count; i++)
+        if (state->buckets[i]->history != 0)
+            state->buckets[i]->history = index;
 }

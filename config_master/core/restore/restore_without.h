@@ -17,8 +17,9 @@ void cm_without_release(struct cm_without *without);
 bool cm_without_has(const struct cm_without *without, uint32_t node);
 /* Takes the positions from a heartbeat. True: the node's full report is still needed. */
 bool cm_without_heard(struct cm_without *without, const struct wire_heartbeat *beat);
-/* Adds the restarts to a restored state. `known` has the row from which each chain was restored. */
+/* Adds the restarts to a restored state. `known` has the row from which each chain was restored.
+ * If cursors cannot show a restart, all change feeds begin again at `index` (R158). */
 void cm_without_restart(const struct cm_without *without, const struct plan_row *known,
-                        struct cm_state *state);
+                        struct cm_state *state, uint64_t index);
 
 #endif

@@ -34,7 +34,7 @@ struct told {
 struct watch {
     struct watch *older;
     uint64_t history;
-    uint64_t opened_us;
+    uint64_t opened_us;   /* it asked for the history */
     uint64_t closed_us;   /* UINT64_MAX while it is open */
     uint64_t begun_us;    /* it had found the ends of all chains; 0: never */
     uint64_t complete_us; /* it has all that was acknowledged before; 0: it ended early */
@@ -55,6 +55,7 @@ struct watcher {
     struct cl_feed *feed; /* NULL: between two watches */
     struct asked asked[POLLS_MAX];
     uint32_t asked_count;
+    uint64_t opening_us;
     uint64_t last_us; /* not 0: it reads to the end since then */
 };
 
@@ -270,7 +271,7 @@ static void history_kept(void *self, const struct cl_effect *effect)
     watcher->feed = cl_feed_new(slice_of_text(TOPIC_BUCKET), slice_of_text("k"), &from);
     watcher->watch = topic_alloc(sizeof *watcher->watch);
     watcher->watch->history = bucket->history;
-    watcher->watch->opened_us = topic_world()->now_us;
+    watcher->watch->opened_us = watcher->opening_us;
     watcher->watch->closed_us = UINT64_MAX;
     watcher->watch->older = all.watches;
     all.watches = watcher->watch;
@@ -281,6 +282,8 @@ static void open_watch(void *self)
 {
     const struct cl_submit keep = {
         .kind = CL_OP_ADMIN, .admin_op = WIRE_ADMIN_BUCKET_HISTORY, .a = 1};
+    struct watcher *watcher = self;
+    watcher->opening_us = topic_world()->now_us;
     actor_submit(self, &keep, history_kept);
 }
 
@@ -347,7 +350,8 @@ static bool is_later(struct origin version, struct origin than)
 static bool is_owed(const struct watch *watch, uint32_t key, const struct update *update)
 {
     /* A tail may hear later than its head that the history was dropped, and answer until then. */
-    if (watch->history != all.last_history && update->returned_us >= all.dropped_us)
+    if (watch->history != all.last_history && all.dropped_us != 0 &&
+        update->returned_us >= all.dropped_us)
         return false;
     const struct told *last = watch->told[key];
     bool is_after_beginning = (watch->begun_us != 0 && update->called_us > watch->begun_us) ||

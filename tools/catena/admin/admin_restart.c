@@ -260,8 +260,10 @@ static void warn_of_consequences(const struct restart *restart)
              "applied, and snapshots from that time are damaged: see \"After a chain restart\" in "
              "docs/guides/troubleshooting.md");
     if (restart->cluster->features < LEVEL_FEEDS)
-        cli_warn(restart->cli, "below feature level 10, watchers can miss changes now: run catena "
-                               "watch --history off BUCKET for every watched bucket");
+        cli_warn(restart->cli,
+                 "below feature level 10, all watchers start over. If a master runs an older "
+                 "release, they can miss changes instead: then run catena watch --history off "
+                 "BUCKET for every watched bucket");
 }
 
 /* Whether the chosen chains from `first` to before `end` have a live replica by now. */

@@ -1,4 +1,5 @@
 /* What the masters remember of chain-restart-from (R62). */
+#include "base/contract.h"
 #include "base/features.h"
 #include "config_master/core/state/restarts.h"
 #include "tests/unit/base/suite.h"
@@ -277,7 +278,75 @@ START_TEST(a_stale_replica_waits_until_a_restarted_head_has_said_what_it_lacks)
 }
 END_TEST
 
-SUITE_MAIN("cm_rescue",
+static void enable_level(uint32_t level)
+{
+    const struct wire_master_info master = {.master = 1, .reachable = true, .features = level};
+    world_step(&world, &(struct cm_event){
+                           .kind = CM_EVENT_MASTERS, .masters = &master, .masters_count = 1});
+}
+
+static uint64_t feed_of(const char *bucket)
+{
+    return cm_state_bucket(cm_core_state(world.core), slice_of_text(bucket))->history;
+}
+
+/* Three watched buckets, of which "marked" is being deleted; then node 4 is ordered to restart the
+ * chain. The level rises to `later_level` while the masters wait for that node. Returns how many
+ * of the feeds have ended by the time that the restart is active. */
+static unsigned feeds_ended_by_a_restart(uint32_t level, uint32_t later_level)
+{
+    static const char *const names[] = {"first", "marked", "last"};
+    uint64_t before[ARRAY_COUNT(names)];
+    world_init(&world);
+    enable_level(level);
+    world_start(&world, 3, 1);
+    world_run(&world, 2500000);
+    ck_assert_uint_eq(cm_core_state(world.core)->features, level);
+    uint64_t conn = world_connect(&world, WIRE_ROLE_CLIENT, 0, 0);
+    world_admin(&world, conn, WIRE_ADMIN_BUCKET_CREATE, 0, 0, "unwatched", 0);
+    for (size_t i = 0; i < ARRAY_COUNT(names); i++) {
+        world_admin(&world, conn, WIRE_ADMIN_BUCKET_CREATE, 0, 0, names[i], 0);
+        world_admin(&world, conn, WIRE_ADMIN_BUCKET_HISTORY, 1, 0, names[i], 0);
+        world_run(&world, 300000);
+        before[i] = feed_of(names[i]);
+        ck_assert_uint_ne(before[i], 0);
+    }
+    for (uint32_t id = 1; id <= 3; id++)
+        world_kill(&world, id);
+    world_add_node(&world, 4);
+    world_run(&world, 3000000);
+    world_admin(&world, conn, WIRE_ADMIN_BUCKET_DELETE, 0, 0, "marked", 0);
+    world_node(&world, 4)->is_mute = true;
+    world_admin(&world, conn, WIRE_ADMIN_CHAIN_FORGET, 0, 4, "", 9);
+    ck_assert_int_eq(world_reply_err(&world), ERR_OK);
+    enable_level(later_level);
+    world_admin(&world, conn, WIRE_ADMIN_SETTING_SET, later_level, 0, "features", 0);
+    ck_assert_uint_eq(cm_core_state(world.core)->features, later_level);
+    ck_assert(cm_core_state(world.core)->chains[0].has_decided);
+    world_node(&world, 4)->is_mute = false;
+    world_run(&world, 3000000);
+    ck_assert_uint_eq(world_row(&world, 0)->members[0].node, 4);
+    ck_assert_uint_eq(feed_of("unwatched"), 0);
+    unsigned ended = 0;
+    for (size_t i = 0; i < ARRAY_COUNT(names); i++)
+        ended += feed_of(names[i]) > before[i] && feed_of(names[i]) < world_row(&world, 0)->version;
+    world_release(&world);
+    return ended;
+}
+
+/* R158 */
+START_TEST(a_restart_that_cursors_cannot_show_ends_all_feeds_before_it_is_active)
+{
+    const uint32_t dated = FEATURES_CURSOR_EPOCHS;
+    ck_assert_uint_eq(feeds_ended_by_a_restart(FEATURES_HISTORY, FEATURES_HISTORY), 3);
+    ck_assert_uint_eq(feeds_ended_by_a_restart(FEATURES_HISTORY, dated), 3);
+    ck_assert_uint_eq(feeds_ended_by_a_restart(dated - 1, dated - 1), 3);
+    ck_assert_uint_eq(feeds_ended_by_a_restart(dated - 1, dated), 3);
+    ck_assert_uint_eq(feeds_ended_by_a_restart(dated, dated), 0);
+}
+END_TEST
+
+SUITE_MAIN("cm_rescue", a_restart_that_cursors_cannot_show_ends_all_feeds_before_it_is_active,
            a_stale_replica_joins_a_chain_with_lost_records_only_when_the_head_does_not_need_it,
            a_joiner_makes_way_for_the_declaration_of_a_loss,
            a_stale_replica_waits_until_a_restarted_head_has_said_what_it_lacks,

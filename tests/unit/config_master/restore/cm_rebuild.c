@@ -23,15 +23,19 @@ static uint64_t now_us = 1000000;
 static uint64_t foundings[WORLD_NODES + 1];
 static unsigned gone; /* a bit for each node that does not connect */
 
-static void set_up(void)
+static void set_up_at(uint32_t level)
 {
-    const struct wire_master_info master = {
-        .master = 1, .reachable = true, .features = FEATURES_KNOWN};
+    const struct wire_master_info master = {.master = 1, .reachable = true, .features = level};
     old_cluster_init(&old);
     world_step(&old.world, &(struct cm_event){
                                .kind = CM_EVENT_MASTERS, .masters = &master, .masters_count = 1});
     world_run(&old.world, 1000000);
     old_cluster_store_map(&old);
+}
+
+static void set_up(void)
+{
+    set_up_at(FEATURES_KNOWN);
 }
 
 static void tear_down(void)
@@ -290,6 +294,27 @@ START_TEST(a_chain_that_names_a_given_up_node_is_restarted_where_the_others_are)
 }
 END_TEST
 
+/* R158 */
+START_TEST(such_a_restart_ends_the_feeds_if_cursors_cannot_show_it)
+{
+    for (uint32_t level = FEATURES_CURSOR_EPOCHS - 1; level <= FEATURES_CURSOR_EPOCHS; level++) {
+        set_up_at(level);
+        world_admin(&old.world, old.admin, WIRE_ADMIN_BUCKET_HISTORY, 1, 0, "kept", 0);
+        uint64_t history = before()->buckets[0]->history;
+        ck_assert_uint_ne(history, 0);
+        store_map_and_summary();
+        memset(foundings, 0, sizeof foundings);
+        gone = 1u << 3;
+        begin(NULL, 3);
+        const struct cm_state *state = finish();
+        ck_assert_uint_eq(state->buckets[0]->history,
+                          level < FEATURES_CURSOR_EPOCHS ? state->founding : history);
+        tear_down();
+        restore = NULL;
+    }
+}
+END_TEST
+
 START_TEST(a_chain_whose_replicas_are_all_there_is_not_restarted)
 {
     set_up();
@@ -332,5 +357,6 @@ SUITE_MAIN("cm_rebuild", the_nodes_give_chains_buckets_settings_locks_and_revoca
            the_nodes_outrank_an_old_state_with_a_higher_index,
            a_missing_node_is_named_and_given_up_only_on_an_order,
            a_chain_that_names_a_given_up_node_is_restarted_where_the_others_are,
+           such_a_restart_ends_the_feeds_if_cursors_cannot_show_it,
            a_chain_whose_replicas_are_all_there_is_not_restarted,
            no_node_and_nodes_of_another_cluster_found_nothing, masters_that_work_are_not_replaced)
