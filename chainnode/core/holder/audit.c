@@ -10,6 +10,7 @@ enum {
     TRIES_FOR_ALL = 5,     /* after these, a quorum is enough */
     SUM_TRIES = 4,         /* sums differ for a moment whenever a stripe is added or deleted */
     SUM_PAUSE_US = 250000,
+    UNANSWERED_PAUSE_US = 10000000,
     NAME_US = 40, /* audits of complete slots list one name in this time, all together */
     NAME_BYTES = WIRE_STRIPE_NAME_BYTES,
 };
@@ -25,11 +26,17 @@ struct sibling {
     size_t offset;     /* of the first name that is not compared yet */
 };
 
+enum depth {
+    DEPTH_SUMS, /* names are compared only if the sums differ */
+    DEPTH_NAMES,
+};
+
 struct cn_audit {
-    enum cn_audit_depth depth;
+    enum depth depth;
     unsigned sum_tries;
-    bool is_repeated; /* another audit follows this one, at `next_depth` */
-    enum cn_audit_depth next_depth;
+    bool is_repeated;    /* another audit follows this one */
+    bool is_outdated;    /* the sum was doubted after some names had been compared */
+    bool has_unanswered; /* it went on without the answer of a sibling */
 
     uint64_t request; /* for the current page; 0: it was not asked for yet */
     unsigned tries;
@@ -56,7 +63,7 @@ void cn_audit_ask_again(struct cn_slot *slot)
     audit->due_us = 0;
 }
 
-void cn_audit_begin(struct cn_core *core, struct cn_slot *slot, enum cn_audit_depth depth)
+void cn_audit_begin(struct cn_core *core, struct cn_slot *slot)
 {
     PRE(slot->is_held);
     if (slot->audit == NULL)
@@ -64,12 +71,22 @@ void cn_audit_begin(struct cn_core *core, struct cn_slot *slot, enum cn_audit_de
     struct cn_audit *audit = slot->audit;
     if (slot->audited.length != 0) {
         audit->is_repeated = true;
-        audit->next_depth = depth > audit->next_depth ? depth : audit->next_depth;
-    } else if (depth > audit->depth) {
-        audit->depth = depth;
+    } else if (audit->depth == DEPTH_SUMS && (!slot->is_complete || slot->is_sum_doubted)) {
+        audit->depth = DEPTH_NAMES;
         cn_audit_ask_again(slot);
     }
+    slot->next_audit_us = 0;
     cn_holder_wake(core, core->now_us);
+}
+
+void cn_audit_doubt_sum(struct cn_core *core, struct cn_slot *slot)
+{
+    slot->is_sum_doubted = true;
+    (void)cn_slot_change(core, slot, CN_SLOT_SAVE, &slot->name.stripe);
+    if (!slot->is_held)
+        return;
+    cn_audit_begin(core, slot);
+    slot->audit->is_outdated = slot->audited.length != 0;
 }
 
 void cn_audit_cancel(struct cn_slot *slot)
@@ -85,7 +102,7 @@ void cn_audit_cancel(struct cn_slot *slot)
 
 static uint32_t page_limit(const struct cn_core *core, const struct cn_audit *audit)
 {
-    return audit->depth == CN_AUDIT_SUMS ? 0 : cn_stripes_per_page(core);
+    return audit->depth == DEPTH_SUMS ? 0 : cn_stripes_per_page(core);
 }
 
 static void choose_siblings(const struct cn_core *core, const struct cn_slot *slot)
@@ -135,7 +152,7 @@ static void begin_page(struct cn_core *core, const struct cn_slot *slot)
     struct cn_audit *audit = slot->audit;
     if (!cn_holder_is_due(core, audit->due_us))
         return;
-    if (slot->is_complete && audit->depth == CN_AUDIT_NAMES) {
+    if (slot->is_complete && audit->depth == DEPTH_NAMES) {
         if (!cn_holder_is_due(core, holder->next_page_us))
             return;
         holder->next_page_us = core->now_us + ((uint64_t)NAME_US * page_limit(core, audit));
@@ -182,13 +199,19 @@ void cn_recv_fragment_listed(struct cn_core *core, const struct cn_event *event)
     }
 }
 
+static unsigned count_answers(const struct cn_audit *audit)
+{
+    unsigned answers = 0;
+    for (unsigned i = 0; i < audit->siblings_count; i++)
+        answers += audit->siblings[i].has_answered;
+    return answers;
+}
+
 /* R105: k complete slots, because any one of them may have lost records without knowing it. */
 static bool has_answers(const struct cn_slot *slot)
 {
     const struct cn_audit *audit = slot->audit;
-    unsigned answers = 0;
-    for (unsigned i = 0; i < audit->siblings_count; i++)
-        answers += audit->siblings[i].has_answered;
+    unsigned answers = count_answers(audit);
     return answers + slot->is_complete >= slot->shape.data &&
            (answers == audit->siblings_count || audit->tries > TRIES_FOR_ALL);
 }
@@ -208,7 +231,7 @@ static void compare_sums(struct cn_core *core, struct cn_slot *slot)
     } else if (++audit->sum_tries < SUM_TRIES) {
         audit->due_us = core->now_us + SUM_PAUSE_US;
     } else {
-        audit->depth = CN_AUDIT_NAMES;
+        audit->depth = DEPTH_NAMES;
         cn_slot_log(core, slot, "comparing");
     }
 }
@@ -252,6 +275,16 @@ static const uint8_t *next_own(struct kv_scan *scan)
     return cn_slot_scan_next(scan) ? scan->key.data + CN_SCOPE_SLOT : NULL;
 }
 
+/* All own keys have been read. From here on the sum shows what the slot lacks, also after a crash.
+ */
+static void adopt_recount(struct cn_core *core, struct cn_slot *slot)
+{
+    if (slot->is_sum_doubted || memcmp(&slot->sum, &slot->recount, sizeof slot->sum) != 0)
+        (void)cn_slot_change(core, slot, CN_SLOT_SAVE, &slot->name.stripe);
+    slot->sum = slot->recount;
+    slot->is_sum_doubted = slot->audit->is_outdated;
+}
+
 /* Merges as many names as a page has, so it never passes the end of a page that was cut off.
  * Keys that cannot be read count as missing: writing them makes the driver repair the store. */
 static void compare_names(struct cn_core *core, struct cn_slot *slot)
@@ -285,26 +318,28 @@ static void compare_names(struct cn_core *core, struct cn_slot *slot)
     slot->is_behind |= audit->missing_count > 0 && audit->sum_tries == SUM_TRIES;
     slot->position++;
     cn_audit_ask_again(slot);
-    if (audit->is_at_end && !audit->has_unread &&
-        memcmp(&slot->sum, &slot->recount, sizeof slot->sum) != 0) {
-        slot->sum = slot->recount;
-        (void)cn_slot_change(core, slot, CN_SLOT_SAVE, &slot->name.stripe);
-    }
+    if (audit->is_at_end && !audit->has_unread)
+        adopt_recount(core, slot);
 }
 
 static void finish(struct cn_core *core, struct cn_slot *slot)
 {
     bool is_repeated = slot->audit->is_repeated;
-    enum cn_audit_depth next_depth = slot->audit->next_depth;
-    slot->is_listed |= slot->audit->depth == CN_AUDIT_NAMES;
+    /* A sibling that was silent may be the only one to know of a stripe. */
+    if (slot->audit->has_unanswered)
+        slot->next_audit_us = core->now_us + UNANSWERED_PAUSE_US;
+    slot->is_listed |= slot->audit->depth == DEPTH_NAMES;
     cn_audit_cancel(slot);
     if (is_repeated)
-        cn_audit_begin(core, slot, next_depth);
+        cn_audit_begin(core, slot);
 }
 
 void cn_audit_step(struct cn_core *core, struct cn_slot *slot)
 {
     const struct cn_holder *holder = cn_holder(core);
+    if (slot->is_complete && slot->next_audit_us != 0 &&
+        cn_holder_is_due(core, slot->next_audit_us))
+        cn_audit_begin(core, slot);
     struct cn_audit *audit = slot->audit;
     if (audit == NULL)
         return;
@@ -313,7 +348,8 @@ void cn_audit_step(struct cn_core *core, struct cn_slot *slot)
     /* With no batch in flight, the records agree with the sum. */
     if (audit->request != 0 && has_answers(slot) && !cn_audit_has_missing(slot) &&
         list_is_empty(&holder->writing) && !cn_slot_changes_are_many(holder)) {
-        if (audit->depth == CN_AUDIT_SUMS)
+        audit->has_unanswered |= count_answers(audit) < audit->siblings_count;
+        if (audit->depth == DEPTH_SUMS)
             compare_sums(core, slot);
         else
             compare_names(core, slot);

@@ -7,14 +7,13 @@
 
 #include "chainnode/core/holder/slots.h"
 
-enum cn_audit_depth {
-    CN_AUDIT_SUMS, /* names are compared only if the sums differ */
-    CN_AUDIT_NAMES,
-};
-
-/* The slot is held. A running audit that has already compared some names is followed by another:
- * the reason for this call may concern one of those. */
-void cn_audit_begin(struct cn_core *core, struct cn_slot *slot, enum cn_audit_depth depth);
+/* The slot is held. Names are compared if it is incomplete, or its sum is doubted or differs. A
+ * running audit that has already compared some names is followed by another: the reason for this
+ * call may concern one of those. */
+void cn_audit_begin(struct cn_core *core, struct cn_slot *slot);
+/* Records of the slot may have vanished. Its names are compared now, or whenever it is held next,
+ * whatever interrupts that. */
+void cn_audit_doubt_sum(struct cn_core *core, struct cn_slot *slot);
 void cn_audit_cancel(struct cn_slot *slot);
 /* Forgets the answers for the current page, because the group has changed. */
 void cn_audit_ask_again(struct cn_slot *slot);

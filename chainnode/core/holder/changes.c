@@ -271,7 +271,7 @@ static void apply(struct cn_core *core, struct kv_batch *batch, const struct cn_
         delete_attempt(core, batch, slot, &name);
         break;
     case CN_SLOT_SAVE:
-        slot->is_dirty = true;
+        slot->is_dirty = !slot->is_gone;
         break;
     case CN_SLOT_DROP:
         drop(core, batch, slot);
@@ -322,7 +322,7 @@ void cn_slot_changes_write(struct cn_core *core, struct cn_job_batch *out)
     LIST_FOREACH (link, &holder->writing) {
         struct cn_slot *slot = CHANGE_OF(link)->slot;
         if (slot->is_dirty)
-            cn_slot_sum_put(out->batch, slot);
+            cn_slot_sum_put(core, out->batch, slot);
         slot->is_dirty = false;
     }
     holder->token = out->token;

@@ -69,9 +69,9 @@ static void follow_held(struct cn_core *core, struct cn_slot *slot, const struct
         cn_donor_connect(core, group->slots[i].node);
     if (slot->is_complete && !PLANTED(R109_ROLLBACK_UNNOTICED)) {
         slot->is_checked = slot->is_checked && slot->epoch == group->epoch;
-        cn_audit_begin(core, slot, CN_AUDIT_SUMS);
+        cn_audit_begin(core, slot);
     } else if (!slot->is_complete && is_new) {
-        cn_audit_begin(core, slot, CN_AUDIT_NAMES);
+        cn_audit_begin(core, slot);
         cn_slot_log(core, slot, "rebuilding");
     }
 }
@@ -216,10 +216,8 @@ void cn_holder_scrubbed(struct cn_core *core)
     if (!cn_holder_is_needed(core))
         return;
     follow_map(core);
-    LIST_FOREACH (link, &cn_holder(core)->slots) {
-        if (CN_SLOT_OF(link)->is_complete)
-            cn_audit_begin(core, CN_SLOT_OF(link), CN_AUDIT_NAMES);
-    }
+    LIST_FOREACH (link, &cn_holder(core)->slots)
+        cn_audit_doubt_sum(core, CN_SLOT_OF(link));
 }
 
 /* ---- reports ---- */

@@ -1,7 +1,11 @@
 #include "chainnode/core/holder/slots.h"
 
-/* The record of a sum: format u8, k u8, m u8, count u64, bytes u64, digests u64. */
-enum { FORMAT = 1, AT_COUNT = 3, AT_BYTES = 11, AT_DIGESTS = 19, SUM_BYTES = 27 };
+#include "base/features.h"
+
+/* The record of a sum: format u8, k u8, m u8, count u64, bytes u64, digests u64. A doubted sum
+ * differs only in the format, so older releases take it for lost. */
+enum { FORMAT = 1, FORMAT_DOUBTED = 2 };
+enum { AT_COUNT = 3, AT_BYTES = 11, AT_DIGESTS = 19, SUM_BYTES = 27 };
 
 struct cn_holder *cn_holder(struct cn_core *core)
 {
@@ -94,9 +98,13 @@ void cn_slot_sum_add(struct cn_slot_sum *sum, struct slice key, size_t bytes, in
         sum->bytes = 0; /* the size of a corrupt record is not known */
 }
 
-void cn_slot_sum_put(struct kv_batch *batch, const struct cn_slot *slot)
+void cn_slot_sum_put(const struct cn_core *core, struct kv_batch *batch, const struct cn_slot *slot)
 {
-    uint8_t value[SUM_BYTES] = {FORMAT, slot->shape.data, slot->shape.parity};
+    /* A new process must not clear the flag because it has not heard the level yet. */
+    bool is_doubted = slot->is_sum_doubted &&
+                      (core->features >= FEATURES_RETIRED || core->features == FEATURES_NONE);
+    uint8_t value[SUM_BYTES] = {is_doubted ? FORMAT_DOUBTED : FORMAT, slot->shape.data,
+                                slot->shape.parity};
     bytes_put_u64(value + AT_COUNT, slot->sum.count);
     bytes_put_u64(value + AT_BYTES, slot->sum.bytes);
     bytes_put_u64(value + AT_DIGESTS, slot->sum.digests);
@@ -109,8 +117,10 @@ static void load_record(struct cn_slot *slot, uint32_t space, struct slice value
 {
     slot->unconfirmed.count += space == CN_UNCONFIRMED;
     slot->wanted.count += space == CN_WANTED;
-    if (space != CN_SLOT_SUMS || value.length != SUM_BYTES || value.data[0] != FORMAT)
+    if (space != CN_SLOT_SUMS || value.length != SUM_BYTES ||
+        (value.data[0] != FORMAT && value.data[0] != FORMAT_DOUBTED))
         return;
+    slot->is_sum_doubted = value.data[0] == FORMAT_DOUBTED;
     slot->shape = (struct erasure_shape){value.data[1], value.data[2]};
     slot->sum = (struct cn_slot_sum){.count = bytes_get_u64(value.data + AT_COUNT),
                                      .bytes = bytes_get_u64(value.data + AT_BYTES),

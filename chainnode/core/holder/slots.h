@@ -46,6 +46,9 @@ struct cn_slot {
     struct cn_slot_sum sum;
     struct cn_marks unconfirmed;
     struct cn_marks wanted;
+    /* The sum may count records that have vanished, so equal sums prove nothing. It is stored with
+     * the sum, and only a comparison of all names clears it (R109). */
+    bool is_sum_doubted;
     bool is_dirty; /* the batch that is being built has to store the sum */
 
     uint32_t changes;  /* queued or in flight */
@@ -55,6 +58,7 @@ struct cn_slot {
     uint64_t lost[2];  /* wanted fragments that could not be decoded, in this round and the last */
 
     struct cn_audit *audit;         /* owned or NULL */
+    uint64_t next_audit_us;         /* the last one lacked a sibling's answer; 0: it did not */
     struct cn_fragment_key audited; /* the last key that it has compared; empty: none */
     struct cn_slot_sum recount;     /* of the fragments up to that key */
     bool is_behind;                 /* it has had to add fragments since it found sums to differ */
@@ -137,7 +141,8 @@ void cn_slot_log(const struct cn_core *core, const struct cn_slot *slot, const c
 /* Finds the slots on the disk, at a cost that does not depend on their size. Corruption is no
  * error: it leaves a wrong sum, which the next audit corrects. */
 enum err cn_slots_load(struct cn_core *core);
-void cn_slot_sum_put(struct kv_batch *batch, const struct cn_slot *slot);
+void cn_slot_sum_put(const struct cn_core *core, struct kv_batch *batch,
+                     const struct cn_slot *slot);
 /* Adds (sign 1) or subtracts (-1) the record of a fragment. */
 void cn_slot_sum_add(struct cn_slot_sum *sum, struct slice key, size_t bytes, int sign);
 

@@ -346,8 +346,7 @@ static void end_round(struct cn_core *core, struct cn_slot *slot, struct cn_mark
 {
     if (marks->next.length == 0) { /* the marks are lost or cannot be read */
         marks->count = 0;
-        if (slot->is_held)
-            cn_audit_begin(core, slot, CN_AUDIT_NAMES);
+        cn_audit_doubt_sum(core, slot);
     }
     marks->next.length = 0;
     marks->due_us = core->now_us + ((uint64_t)ROUND_PAUSE_US << marks->rounds) +

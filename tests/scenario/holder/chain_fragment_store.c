@@ -273,6 +273,82 @@ START_TEST(a_scrub_finds_a_record_that_vanished_behind_a_running_audit)
 }
 END_TEST
 
+/* The holder's sum still counts the record, and no comparison can begin. */
+static void lose_a_record_and_cut_off(uint32_t node)
+{
+    group_begin(6);
+    group_lose(4, (uint8_t)(node - 1));
+    group.is_lost[WIRE_FRAGMENT_LISTED][node] = true;
+}
+
+static void reconnect_and_expect_repair(uint32_t node)
+{
+    group.is_lost[WIRE_FRAGMENT_LISTED][node] = false;
+    group_wait(3);
+    ck_assert_uint_eq(group_intact(node, (uint8_t)(node - 1)), 6);
+    ck_assert_uint_eq(group_counts(node).stored, 6);
+}
+
+START_TEST(the_comparison_after_a_scrub_survives_restarts)
+{
+    lose_a_record_and_cut_off(1);
+    tell(1, (struct cn_event){.kind = CN_EVENT_FRAGMENTS_SCRUBBED});
+    for (unsigned restarts = 0; restarts < 2; restarts++) {
+        group_wait(1);
+        group_stop(1);
+        group_start(1);
+    }
+    reconnect_and_expect_repair(1);
+
+    group.names_listed = 0;
+    group_stop(1);
+    group_start(1);
+    group_wait(3);
+    ck_assert_uint_eq(group.names_listed, 0);
+    group_end();
+}
+END_TEST
+
+START_TEST(a_scrub_covers_a_slot_whose_move_is_called_off)
+{
+    for (unsigned is_scrubbed_first = 0; is_scrubbed_first <= 1; is_scrubbed_first++) {
+        lose_a_record_and_cut_off(1);
+        group.is_lost[WIRE_FRAGMENT_LISTED][GROUP_SPARE] = true; /* so it hands nothing back */
+        const struct wire_group_slot before = group.slots[0];
+        if (is_scrubbed_first)
+            tell(1, (struct cn_event){.kind = CN_EVENT_FRAGMENTS_SCRUBBED});
+        group_assign(0, GROUP_SPARE);
+        if (!is_scrubbed_first)
+            tell(1, (struct cn_event){.kind = CN_EVENT_FRAGMENTS_SCRUBBED});
+        group.slots[0] = before;
+        group.info.epoch++;
+        group_push();
+        reconnect_and_expect_repair(1);
+        group_end();
+    }
+}
+END_TEST
+
+START_TEST(a_comparison_is_repeated_until_every_running_sibling_has_answered)
+{
+    group_begin(6);
+    group_lose(4, 0);
+    group_lose(4, 1);
+    group.is_lost[WIRE_FRAGMENT_LIST][3] = group.is_lost[WIRE_FRAGMENT_LIST][4] = true;
+    tell(1, (struct cn_event){.kind = CN_EVENT_FRAGMENTS_SCRUBBED});
+    tell(2, (struct cn_event){.kind = CN_EVENT_FRAGMENTS_SCRUBBED});
+    group_wait(5);
+    ck_assert(group_intact(1, 0) == 5 && group_counts(1).audits == 0);
+    group.is_lost[WIRE_FRAGMENT_LIST][3] = group.is_lost[WIRE_FRAGMENT_LIST][4] = false;
+    group_wait(12);
+    ck_assert(group_intact(1, 0) == 6 && group_intact(2, 1) == 6);
+    unsigned sent = group.sent[WIRE_FRAGMENT_LIST];
+    group_wait(12);
+    ck_assert_uint_eq(group.sent[WIRE_FRAGMENT_LIST], sent);
+    group_end();
+}
+END_TEST
+
 START_TEST(corruption_on_every_holder_is_repaired)
 {
     group_begin(GROUP_STRIPES);
@@ -410,6 +486,9 @@ SUITE_MAIN("chain_fragment_store", an_acknowledged_fragment_survives_a_power_los
            a_sibling_alone_cannot_have_a_stripe_deleted, a_rolled_back_disk_gets_what_it_missed,
            a_scrub_finds_records_that_vanished,
            a_scrub_finds_a_record_that_vanished_behind_a_running_audit,
+           the_comparison_after_a_scrub_survives_restarts,
+           a_scrub_covers_a_slot_whose_move_is_called_off,
+           a_comparison_is_repeated_until_every_running_sibling_has_answered,
            corruption_on_every_holder_is_repaired,
            a_lost_stripe_is_reported_across_restarts_and_heals_if_a_fault_passes,
            a_slot_of_a_group_that_the_map_lacks_is_kept_and_reported,
