@@ -13,14 +13,14 @@
 void survey_init(struct survey *survey, const struct sim_process *node)
 {
     *survey = (struct survey){.node = node};
-    map_init(&survey->uploads);
+    map_init(&survey->chunks);
 }
 
 void survey_release(struct survey *survey)
 {
     for (uint32_t id = 1; id <= SIM_NODES_MAX; id++)
         kv_memory_free(survey->disks[id]);
-    map_release(&survey->uploads);
+    map_release(&survey->chunks);
 }
 
 /* ---- disks ---- */
@@ -91,12 +91,19 @@ static uint32_t foremost(struct survey *survey, uint32_t chain)
 
 /* ---- chunks ---- */
 
-static uint64_t hash_of_upload(uint32_t chain, struct id128 upload)
+static uint64_t hash_of_chunk(uint32_t chain, struct id128 upload, uint32_t index)
 {
-    return hash_bytes(slice_of(&upload, sizeof upload), chain);
+    return hash_bytes(slice_of(&upload, sizeof upload), (uint64_t)chain << 32 | index);
 }
 
-static void add_uploads(struct survey *survey, uint32_t id, uint32_t chain, unsigned family)
+/* A stale replica may have more chunks of the upload: those of an append that never committed. */
+static void add_reference(struct survey *survey, uint32_t chain, struct cn_reference reference)
+{
+    for (uint32_t index = 0; index < reference.count; index++)
+        (void)map_put(&survey->chunks, hash_of_chunk(chain, reference.upload, index), survey);
+}
+
+static void add_chunks(struct survey *survey, uint32_t id, uint32_t chain, unsigned family)
 {
     struct kv kv = disk_of(survey, id);
     struct cn_key from = cn_key_chain(chain);
@@ -108,23 +115,24 @@ static void add_uploads(struct survey *survey, uint32_t id, uint32_t chain, unsi
             struct cn_reference reference;
             bool is_read = cn_references_of_record(family, records.key, records.value, &references);
             while (is_read && cn_references_next(&references, &reference))
-                (void)map_put(&survey->uploads, hash_of_upload(chain, reference.upload), survey);
+                add_reference(survey, chain, reference);
         }
     } while (kv_iterator_pass_damaged(&kv, records.iterator, &records.key));
     (void)kv_scan_end(&records);
 }
 
-static bool is_referenced(struct survey *survey, uint32_t chain, struct id128 upload)
+static bool is_referenced(struct survey *survey, uint32_t chain, struct id128 upload,
+                          uint32_t index)
 {
-    for (uint32_t c = 0; !survey->has_uploads && orders_chain(c) != NULL; c++) {
+    for (uint32_t c = 0; !survey->has_chunks && orders_chain(c) != NULL; c++) {
         uint32_t id = foremost(survey, c);
         if (id == 0)
             continue;
-        add_uploads(survey, id, c, CN_FAMILY_OBJECTS);
-        add_uploads(survey, id, c, CN_FAMILY_MULTI);
+        add_chunks(survey, id, c, CN_FAMILY_OBJECTS);
+        add_chunks(survey, id, c, CN_FAMILY_MULTI);
     }
-    survey->has_uploads = true;
-    return map_get(&survey->uploads, hash_of_upload(chain, upload)) != NULL;
+    survey->has_chunks = true;
+    return map_get(&survey->chunks, hash_of_chunk(chain, upload, index)) != NULL;
 }
 
 /* A stub stands for its chunk, unless its fragments were deleted (D124). */
@@ -154,7 +162,7 @@ static bool is_needed(struct survey *survey, uint32_t chain, const struct row *r
     struct cn_chunk_name name;
     if (row->family == CN_FAMILY_CHUNKS)
         return cn_chunk_name_of(row->key, &name) && is_chunk(row->value) &&
-               is_referenced(survey, chain, name.upload);
+               is_referenced(survey, chain, name.upload, name.index);
     uint32_t id = foremost(survey, chain);
     return id != 0 && has_row(survey, id, chain, row) &&
            !losses_have_row(survey->node, row->family, row->key);
@@ -255,7 +263,7 @@ enum margin margin_of_stripe(struct survey *survey, const struct order *order,
     uint32_t id = foremost(survey, chain);
     bool is_needed = id != 0 && has_stub(survey, id, chain, &stub->stripe) &&
                      !is_restarted_since(chain, order) &&
-                     is_referenced(survey, chain, stub->stripe.upload);
+                     is_referenced(survey, chain, stub->stripe.upload, stub->stripe.index);
     for (unsigned slot = 0; is_needed && slot < erasure_width(stub->shape); slot++)
         if (!survey_has_fragment(survey, order, stub, slot)) {
             world_trace(survey->node->world,

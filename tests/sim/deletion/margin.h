@@ -10,8 +10,8 @@ struct survey {
     const struct sim_process *node; /* that deletes */
     unsigned slot;                  /* of the fragment that it deletes; it may hold another one */
     struct kv_memory *disks[SIM_NODES_MAX + 1];
-    bool has_uploads;
-    struct map uploads; /* those that a record of a chain refers to, by hash */
+    bool has_chunks;
+    struct map chunks; /* those that a record of a chain refers to, by hash */
 };
 
 struct row {
