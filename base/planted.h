@@ -104,6 +104,9 @@
     X(R37_PUT_INTO_DELETING, "R37", "chain", "a head admits puts into a bucket that is being deleted") \
     X(R37_UNDECIDED_ACKNOWLEDGED, "R37", "chain", "a head acknowledges the map with puts of the bucket undecided") \
     X(R37_OLDER_MAP_ADMITS, "R37", "chain", "a head admits puts with a map that is older than its row") \
+    X(R183_HEAD_WITHOUT_LEASE, "R183", "chain", "a head without a lease answers for a bucket that may be gone") \
+    X(R183_NAME_REUSED_EARLY, "R183", "master", "a bucket is created while a node may serve the deleted one of its name") \
+    X(R184_CHECK_NOT_AWAITED, "R184", "chain", "a bucket is deleted while a transaction relies on the absence of a key") \
     X(R37_HEADS_NOT_ASKED, "R37", "master", "a deletion does not wait for the heads")              \
     X(R37_NEW_HEAD_NOT_ASKED, "R37", "master", "a deletion goes on although a chain has a new head") \
     X(C28_PENDING_IGNORED, "R6, case 28", "chain", "a condition does not see pending updates")     \

@@ -183,6 +183,10 @@ static enum err room(const struct cn_core *core, const struct cn_chain *chain,
     enum err bucket = cn_bucket_state(core, admission->update.bucket, admission->map_version);
     if (bucket == ERR_NO_BUCKET || bucket == ERR_NOT_READY)
         return bucket;
+    /* R183: without a lease, the bucket may be gone and another one may have its name. */
+    if (bucket == ERR_BUCKET_DELETING && !cn_lease_is_valid(core) &&
+        !PLANTED(R183_HEAD_WITHOUT_LEASE))
+        return bucket;
     bool is_barred = bucket == ERR_BUCKET_DELETING && !PLANTED(R37_PUT_INTO_DELETING);
     bool is_adding = is_growing || admission->new_version != 0; /* a delete marker is a row too */
     if (is_barred && is_adding)                                 /* emptying it must go on (R37) */

@@ -34,6 +34,15 @@ bool cm_lease_is_withheld(struct cm_core *core, struct wire_member member)
     return repeated > 0;
 }
 
+/* The newest change that has not waited for nodes without a lease: that of a snapshot (R96), or
+ * the removal of a bucket (R183). */
+static uint64_t version_not_awaited(const struct cm_state *state)
+{
+    uint64_t changed = cm_snapshots_version(state);
+    uint64_t removed = cm_state_bucket_removed(state, slice_of(NULL, 0));
+    return changed > removed ? changed : removed;
+}
+
 bool cm_lease_grant(struct cm_core *core, const struct cm_node *node, struct cm_live *live,
                     struct wire_beat_reply *reply)
 {
@@ -42,12 +51,10 @@ bool cm_lease_grant(struct cm_core *core, const struct cm_node *node, struct cm_
         return false;
     reply->lease = true;
     reply->lease_ms = core->options.lease_us / 1000;
-    /* R96: deletions of snapshots have not waited for a node without a lease. */
     if (core->now_us >= live->lease_end_us)
-        live->snapshots_version = cm_snapshots_version(core->state);
-    reply->lease_map_version = node->fence_version > live->snapshots_version
-                                   ? node->fence_version
-                                   : live->snapshots_version;
+        live->needed_version = version_not_awaited(core->state);
+    reply->lease_map_version =
+        node->fence_version > live->needed_version ? node->fence_version : live->needed_version;
     /* It counts from when the heartbeat was sent (R30): before now. */
     live->lease_end_us = core->now_us + cm_with_drift(core, core->options.lease_us);
     return true;
@@ -75,4 +82,34 @@ uint64_t cm_dead_through(const struct cm_core *core, struct wire_member member)
     if (live != NULL && live->obituary == member.incarnation)
         return member.incarnation;
     return node != NULL && node->dead_below > 0 ? node->dead_below - 1 : 0;
+}
+
+static bool may_use_older_map(const struct cm_core *core, struct wire_member member,
+                              uint64_t version)
+{
+    const struct cm_live *live = map_get(&core->lives, member.node);
+    if (live != NULL && live->incarnation == member.incarnation && live->map_version >= version)
+        return false;
+    return core->now_us < cm_lease_end_us(core, member) &&
+           cm_dead_through(core, member) < member.incarnation;
+}
+
+uint32_t cm_lease_holder_before(const struct cm_core *core, uint64_t version)
+{
+    const struct cm_state *state = core->state;
+    /* A node without a role counts too: a peer can give it one without a map (R5). */
+    for (uint32_t i = 0; i < state->node_count; i++) {
+        struct wire_member member = {.node = state->nodes[i]->id,
+                                     .incarnation = state->nodes[i]->incarnation};
+        if (may_use_older_map(core, member, version))
+            return member.node;
+    }
+    /* A chain may still name an earlier process of a node (R4). */
+    for (uint32_t i = 0; i < state->chain_count; i++) {
+        const struct plan_row *row = &state->chains[i].active;
+        for (uint32_t k = 0; k < row->members_count; k++)
+            if (may_use_older_map(core, row->members[k], version))
+                return row->members[k].node;
+    }
+    return 0;
 }

@@ -18,5 +18,8 @@ bool cm_lease_grant(struct cm_core *core, const struct cm_node *node, struct cm_
 uint64_t cm_lease_end_us(const struct cm_core *core, struct wire_member member);
 /* R4, R29: the highest incarnation, up to that of the member, which is proven dead. */
 uint64_t cm_dead_through(const struct cm_core *core, struct wire_member member);
+/* R183: a node that may have a lease and a map from before `version`, which is that of a bucket's
+ * removal. 0: there is none, and no later lease will be usable with such a map. */
+uint32_t cm_lease_holder_before(const struct cm_core *core, uint64_t version);
 
 #endif

@@ -95,7 +95,7 @@ struct cm_live {
     uint64_t older_lease_end_us; /* the same for all older ones */
     uint64_t map_version;        /* installed, as it says */
     uint64_t stored_map;         /* version of the newest map on its disk */
-    uint64_t snapshots_version;  /* its leases need at least this map (R96) */
+    uint64_t needed_version;     /* its leases need at least this map (R96, R183) */
     uint64_t offers_due_us;      /* snapshots that it offers are not looked at again before */
     uint64_t echo;               /* highest challenge that it has heard, as it says */
     uint64_t quotas_heard;       /* this leader's quotas up to this change, as it says (R51) */

@@ -233,6 +233,17 @@ void cm_state_touch_bucket(struct cm_state *state, struct cm_bucket *bucket, uin
     list_append(&state->bucket_changes, &bucket->change);
 }
 
+uint64_t cm_state_bucket_removed(const struct cm_state *state, struct slice name)
+{
+    for (uint32_t i = state->tombstone_count; i > 0; i--) {
+        const struct cm_tombstone *tombstone = &state->tombstones[i - 1];
+        if (tombstone->bucket != 0 &&
+            (name.length == 0 || slice_equal(slice_of_text(tombstone->name), name)))
+            return tombstone->version;
+    }
+    return state->tombstone_floor;
+}
+
 void cm_state_remove_bucket(struct cm_state *state, struct cm_bucket *bucket, uint64_t index)
 {
     PRE(bucket->snapshot_count == 0);

@@ -316,6 +316,8 @@ void cm_state_check(const struct cm_state *state);
 struct cm_node *cm_state_node(const struct cm_state *state, uint32_t id);
 struct cm_bucket *cm_state_bucket(const struct cm_state *state, struct slice name);
 struct cm_bucket *cm_state_bucket_by_id(const struct cm_state *state, uint64_t id);
+/* No bucket of that name was removed after this map version. An empty name matches all buckets. */
+uint64_t cm_state_bucket_removed(const struct cm_state *state, struct slice name);
 /* Whether a snapshot has a lock date or a bucket has object lock; may look at all buckets. */
 bool cm_state_needs_time(const struct cm_state *state);
 /* Index of the first bucket whose name is greater. */

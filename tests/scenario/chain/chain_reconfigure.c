@@ -602,6 +602,25 @@ START_TEST(a_bucket_that_is_being_deleted_refuses_puts_and_acks_its_map_when_all
 }
 END_TEST
 
+/* R183: "no such key" could be about a key of the next bucket of that name. */
+START_TEST(a_head_without_a_lease_admits_nothing_to_a_bucket_that_is_being_deleted)
+{
+    world->bucket_state = WIRE_BUCKET_DELETING;
+    world->version++;
+    world_push_all(world);
+    world->nodes[1].is_beat_lost = true;
+    world_advance(world, world->lease_us + 100000);
+    uint64_t early = world_delete(world, 0, "key");
+    world_run(world);
+    assert_refused(world, early, ERR_BUCKET_DELETING);
+    world->nodes[1].is_beat_lost = false;
+    world_advance(world, 300000);
+    uint64_t late = world_delete(world, 0, "key");
+    world_run(world);
+    assert_outcome(world, late, ERR_NO_KEY);
+}
+END_TEST
+
 START_TEST(a_row_in_a_truncated_state_is_refused_at_load)
 {
     world_put(world, 0, "key", "value");
@@ -651,6 +670,7 @@ int main(void)
     tcase_add_test(tests, a_neighbour_that_owes_an_answer_is_reported);
     tcase_add_test(
         tests, a_bucket_that_is_being_deleted_refuses_puts_and_acks_its_map_when_all_are_decided);
+    tcase_add_test(tests, a_head_without_a_lease_admits_nothing_to_a_bucket_that_is_being_deleted);
     tcase_add_test(tests, a_row_in_a_truncated_state_is_refused_at_load);
     suite_add_tcase(suite, tests);
     SRunner *runner = srunner_create(suite);

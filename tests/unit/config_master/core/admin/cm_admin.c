@@ -170,8 +170,77 @@ START_TEST(deletion_waits_until_every_head_has_the_map)
     ck_assert_int_eq(world_reply_err(&world), ERR_OK);
     world_admin(&world, conn, WIRE_ADMIN_BUCKET_GET, 0, 0, "photos", 0);
     ck_assert_int_eq(world_reply_err(&world), ERR_NO_BUCKET);
+    world_run(&world, 200000);
     world_admin(&world, conn, WIRE_ADMIN_BUCKET_CREATE, 0, 0, "photos", 0);
     ck_assert_uint_gt(value(), id); /* ids are never used twice */
+}
+END_TEST
+
+static enum err create(const char *name)
+{
+    world_admin(&world, conn, WIRE_ADMIN_BUCKET_CREATE, 0, 0, name, 0);
+    return world_reply_err(&world);
+}
+
+/* Creates "photos", and takes its deletion up to the last step. */
+static void mark_photos(void)
+{
+    ck_assert_int_eq(create("photos"), ERR_OK);
+    world_admin(&world, conn, WIRE_ADMIN_BUCKET_DELETE, 0, 0, "photos", 0);
+    world_run(&world, 200000);
+    ck_assert_int_eq(world_reply_err(&world), ERR_OK);
+}
+
+static uint64_t remove_photos(void)
+{
+    world_admin(&world, conn, WIRE_ADMIN_BUCKET_DELETE, 1, 0, "photos", 0);
+    ck_assert_int_eq(world_reply_err(&world), ERR_OK);
+    return cm_core_state(world.core)->version;
+}
+
+/* R183. Node 4 is in no chain. */
+START_TEST(a_name_is_not_reused_while_a_node_with_a_lease_lacks_the_removal)
+{
+    world_add_node(&world, 4);
+    mark_photos();
+    struct world_node *node = world_node(&world, (uint32_t)_i);
+    node->deaf = true;
+    remove_photos();
+    world_run(&world, 200000);
+    ck_assert_int_eq(create("photos"), ERR_NOT_READY);
+    ck_assert(text_has(_i == 3 ? "node 3" : "node 4"));
+    ck_assert_int_eq(create("videos"), ERR_OK);
+    node->deaf = false;
+    world_run(&world, 1000000);
+    ck_assert_int_eq(create("photos"), ERR_OK);
+}
+END_TEST
+
+START_TEST(a_name_is_reused_after_a_silent_nodes_lease_and_its_next_one_needs_the_removal)
+{
+    struct world_node *node = world_add_node(&world, 4);
+    mark_photos();
+    node->is_cut = node->deaf = true;
+    uint64_t removed = remove_photos();
+    world_run(&world, node->lease_until_us - world.now_us - 10000);
+    ck_assert_int_eq(create("photos"), ERR_NOT_READY);
+    world_run(&world, 3000000);
+    ck_assert_int_eq(create("photos"), ERR_OK);
+    node->is_cut = false;
+    world_beat(&world, node);
+    ck_assert(node->last_lease);
+    ck_assert_uint_ge(node->last_lease_map_version, removed);
+}
+END_TEST
+
+START_TEST(a_creation_does_not_follow_a_removal_in_the_log)
+{
+    mark_photos();
+    world.holds_log = true;
+    world_admin(&world, conn, WIRE_ADMIN_BUCKET_DELETE, 1, 0, "photos", 0);
+    ck_assert_int_eq(create("photos"), ERR_BUCKET_DELETING);
+    world_commit(&world);
+    ck_assert_ptr_null(cm_state_bucket(cm_core_state(world.core), slice_of_text("photos")));
 }
 END_TEST
 
@@ -474,6 +543,11 @@ int main(void)
     tcase_add_test(tcase, bucket_is_created_once_and_found_linearizably);
     tcase_add_test(tcase, buckets_are_listed_in_order_after_a_name);
     tcase_add_test(tcase, deletion_waits_until_every_head_has_the_map);
+    tcase_add_loop_test(tcase, a_name_is_not_reused_while_a_node_with_a_lease_lacks_the_removal, 3,
+                        5);
+    tcase_add_test(tcase,
+                   a_name_is_reused_after_a_silent_nodes_lease_and_its_next_one_needs_the_removal);
+    tcase_add_test(tcase, a_creation_does_not_follow_a_removal_in_the_log);
     tcase_add_test(tcase, deletion_waits_while_a_removal_is_decided);
     tcase_add_test(tcase, finish_without_agreement_is_refused);
     tcase_add_test(tcase, finish_is_void_when_a_head_changed_after_the_agreement);
