@@ -77,8 +77,39 @@ static bool has_uncommitted_intent(const struct cn_core *core, const struct cn_c
     return false;
 }
 
+/* R184: the listing that decides a deletion does not wait for intents that only check a key. */
+static bool checks_deleted_bucket(const struct cn_core *core, const struct cn_chain *chain)
+{
+    LIST_FOREACH (node, &chain->txns.all) {
+        const struct cn_txn *txn = CONTAINER_OF(node, struct cn_txn, node);
+        if (txn->outcome != CN_TXN_UNDECIDED && txn->origin.lsn <= chain->committed)
+            continue;
+        for (uint32_t i = 0; txn->ended_lsn == 0 && i < txn->record.parts_count; i++) {
+            const struct cn_txn_part *part = &txn->record.parts[i];
+            if (part->action == WIRE_ACTION_CHECK &&
+                cn_bucket_state(core, part->bucket, 0) == ERR_BUCKET_DELETING)
+                return true;
+        }
+    }
+    return false;
+}
+
+/* A log that is not loaded yet may hold such an intent. */
+static bool awaits_checks(const struct cn_core *core)
+{
+    size_t cursor = 0;
+    const struct cn_chain *chain;
+    while ((chain = map_next(&core->chains, &cursor, NULL)) != NULL)
+        if (cn_row_my_index(core, &chain->row) == 0 &&
+            (chain->is_load_wanted || checks_deleted_bucket(core, chain)))
+            return true;
+    return false;
+}
+
 static bool is_held_back(const struct cn_core *core)
 {
+    if (core->buckets_deleting > 0 && awaits_checks(core) && !PLANTED(R184_CHECK_NOT_AWAITED))
+        return true;
     LIST_FOREACH (node, &core->active) {
         const struct cn_chain *chain = CONTAINER_OF(node, struct cn_chain, active);
         if (!cn_is_head(chain))

@@ -8,6 +8,7 @@
 #include "chainnode/core/replica/refuse.h"
 #include "chainnode/core/state/effects.h"
 #include "chainnode/core/state/intents.h"
+#include "chainnode/core/state/map.h"
 #include "chainnode/core/update/update_wire.h"
 #include "chainnode/core/write/admission.h"
 #include "chainnode/core/write/fence.h"
@@ -141,9 +142,13 @@ static bool admit(struct trial *trial)
         checksum_bytes(buf_slice(admission->payload)) != part->checksum)
         return refuse(trial, ERR_CORRUPT, "the value was corrupted in transit");
     trial->chain = cn_admit_chain(trial->core, admission);
-    return trial->chain != NULL &&
-           cn_admit_room(trial->core, trial->chain, admission, brings_value(part)) &&
-           cn_retention_admits(trial->core, admission, part->bypass,
+    if (trial->chain == NULL ||
+        !cn_admit_room(trial->core, trial->chain, admission, brings_value(part)))
+        return false;
+    /* R184: the deletion may have found the bucket empty already. */
+    if (cn_bucket_state(trial->core, part->bucket, 0) == ERR_BUCKET_DELETING)
+        return refuse(trial, ERR_BUCKET_DELETING, NULL);
+    return cn_retention_admits(trial->core, admission, part->bypass,
                                brings_value(part) ? &trial->put : NULL) &&
            (!brings_value(part) || cn_wraps_admit(trial->core, admission, part->meta));
 }

@@ -172,6 +172,32 @@ START_TEST(a_bucket_with_an_intent_does_not_look_empty)
 }
 END_TEST
 
+static struct attempt *put_if_absent_elsewhere(enum wire_txn_action action)
+{
+    struct attempt *attempt = attempt_new();
+    add(attempt, WIRE_ACTION_PUT, home_key, "new");
+    add(attempt, action, key_in(OTHER, 50), NULL)->condition =
+        action == WIRE_ACTION_CHECK ? WIRE_CONDITION_ABSENT : WIRE_CONDITION_NONE;
+    return attempt;
+}
+
+/* R184: the key could be put into the next bucket of that name before the transaction commits. */
+START_TEST(a_bucket_is_not_deleted_under_an_intent_on_an_absent_key)
+{
+    lose_resolves();
+    expect(prepare(put_if_absent_elsewhere(WIRE_ACTION_CHECK)), ERR_OK);
+    world->bucket_state = WIRE_BUCKET_DELETING;
+    push_map();
+    world_advance(world, 200000);
+    ck_assert_uint_lt(world->nodes[3].map_version, world->version);
+    assert_finished();
+    ck_assert_uint_eq(world->nodes[3].map_version, world->version);
+    assert_refused(world, prepare(put_if_absent_elsewhere(WIRE_ACTION_CHECK)), ERR_BUCKET_DELETING);
+    assert_refused(world, prepare(put_if_absent_elsewhere(WIRE_ACTION_DELETE)),
+                   ERR_BUCKET_DELETING);
+}
+END_TEST
+
 static uint64_t send_lock(const char *name, struct wire_lock lock)
 {
     lock.request = ++world->next_request;
@@ -335,6 +361,7 @@ int main(void)
         suspending_versioning_after_the_commit_loses_no_version,
         object_lock_protects_what_a_transaction_writes,
         a_bucket_with_an_intent_does_not_look_empty,
+        a_bucket_is_not_deleted_under_an_intent_on_an_absent_key,
         a_former_holder_cannot_commit_after_the_fence_was_raised,
         a_holder_cannot_commit_after_its_lease_has_ended,
         earlier_parts_and_intents_count_towards_a_quota,
