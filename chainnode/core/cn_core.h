@@ -331,6 +331,7 @@ struct cn_fragment_counts {
     uint64_t lacking;       /* known to be missing or corrupt */
     uint64_t unconfirmed;   /* attempts whose fate is still to be asked (R107) */
     uint64_t audits;        /* slots that are being rebuilt or compared with their siblings */
+    uint64_t unsaved;       /* findings that a crash would forget: a scrub is not over before 0 */
     uint64_t rebuilt;       /* counter; copies included */
     uint64_t rebuilt_bytes; /* counter */
     uint64_t corrupt;       /* counter */

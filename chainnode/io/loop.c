@@ -221,9 +221,23 @@ static void step_mail(void *context, struct cn_event *event)
 {
     struct node *node = context;
     node_step(node, event);
-    if (event->kind == CN_EVENT_FRAGMENTS_SCRUBBED &&
-        atomic_exchange(&node->has_unread_fragments, false) && node->can_rebuild)
+    if (event->kind != CN_EVENT_FRAGMENTS_SCRUBBED)
+        return;
+    node->walks_stepped++;
+    if (atomic_exchange(&node->has_unread_fragments, false) && node->can_rebuild)
         node_look_for_bad_tables(node);
+}
+
+static void note_saved_findings(struct node *node)
+{
+    if (node->walks_stepped == 0)
+        return;
+    struct cn_fragment_counts counts;
+    cn_core_fragments(node->core, &counts);
+    if (counts.unsaved > 0)
+        return;
+    atomic_fetch_sub(&node->walks_unsaved, node->walks_stepped);
+    node->walks_stepped = 0;
 }
 
 /* R14: the clock is read after everything of the batch was received. If the process was paused
@@ -255,6 +269,7 @@ static void batch(struct node *node, struct transport_event *events, uint32_t co
     node_step(node, &flush);
     if (node->is_halted)
         return;
+    note_saved_findings(node);
     if (masters_features(node->masters) >= FEATURES_JOURNAL)
         atomic_store_explicit(&node->may_journal, true, memory_order_relaxed);
     if (!atomic_load_explicit(&node->may_upgrade_store, memory_order_relaxed) &&

@@ -143,8 +143,10 @@ struct node {
     atomic_bool stop_asked;
     atomic_bool has_corrupt_table;    /* a write failed because a compaction had met one */
     atomic_bool has_unread_fragments; /* the scrub has met a corrupt SST file among them */
-    atomic_bool may_journal;          /* the cluster's level allows it (FEATURES_JOURNAL) */
-    atomic_bool may_upgrade_store;    /* the same for FEATURES_STORE_UPGRADE */
+    atomic_uint walks_unsaved; /* over the fragments: ended, with findings that are not durable */
+    unsigned walks_stepped;    /* those of them that the core has been told of */
+    atomic_bool may_journal;   /* the cluster's level allows it (FEATURES_JOURNAL) */
+    atomic_bool may_upgrade_store; /* the same for FEATURES_STORE_UPGRADE */
 };
 
 /* Steps the core with an event of this batch and runs the effects at once: what an effect points to

@@ -599,6 +599,7 @@ static void start_threads(struct worker *worker)
         .users_bytes = users_bytes,
         .fragments = {.corrupt = node_fragment_is_corrupt,
                       .ended = node_fragments_scrubbed,
+                      .are_saved = node_findings_are_saved,
                       .context = node},
         .has_lost_values = worker->has_lost_values,
         .wake = store_wake,

@@ -786,7 +786,10 @@ void sim_node_request(struct sim_process *process, const struct wire_message *me
 bool sim_node_is_scrubbing(const struct sim_process *process)
 {
     const struct sim_node *node = process->self;
-    return node->scrub.rows != NULL || node->must_scrub_fragments;
+    struct cn_fragment_counts counts = {0};
+    if (node->core != NULL)
+        cn_core_fragments(node->core, &counts);
+    return node->scrub.rows != NULL || node->must_scrub_fragments || counts.unsaved > 0;
 }
 
 const struct cn_core *sim_node_core(const struct sim_process *process)

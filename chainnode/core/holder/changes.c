@@ -17,6 +17,11 @@ enum {
 
 /* ---- the queue ---- */
 
+static bool is_finding(enum cn_slot_change_kind kind)
+{
+    return kind == CN_SLOT_CORRUPT || kind == CN_SLOT_SAVE;
+}
+
 struct cn_slot_change *cn_slot_change(struct cn_core *core, struct cn_slot *slot,
                                       enum cn_slot_change_kind kind,
                                       const struct wire_stripe *stripe)
@@ -26,6 +31,7 @@ struct cn_slot_change *cn_slot_change(struct cn_core *core, struct cn_slot *slot
     *change = (struct cn_slot_change){.kind = kind, .slot = slot, .stub.stripe = *stripe};
     list_append(&holder->queued, &change->link);
     holder->changes++;
+    holder->counts.unsaved += is_finding(kind);
     slot->changes++;
     return change;
 }
@@ -81,6 +87,7 @@ struct cn_slot_change *cn_slot_change_done(const struct cn_core *core)
 void cn_slot_change_free(struct cn_holder *holder, struct cn_slot_change *change)
 {
     holder->changes--;
+    holder->counts.unsaved -= is_finding(change->kind);
     holder->change_bytes -= buf_slice(change->bytes).length;
     change->slot->changes--;
     change->slot->puts -= change->kind == CN_SLOT_PUT;

@@ -119,7 +119,7 @@ struct cn_holder {
     bool is_searching; /* the slots have not all been searched for what those lost */
     uint64_t search_due_us;
 
-    struct cn_fragment_counts counts; /* only the counters */
+    struct cn_fragment_counts counts; /* only the counters, and `unsaved` */
 };
 
 /* Creates the state on first use. */

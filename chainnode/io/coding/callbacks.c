@@ -39,7 +39,14 @@ void node_fragments_scrubbed(void *context, enum err err)
         log_warning("fragments_not_scrubbed", "err=%s", err_name(err));
         atomic_store(&node->has_unread_fragments, true);
     }
+    atomic_fetch_add(&node->walks_unsaved, 1);
     node_post(node, &(struct mail){.kind = CN_EVENT_FRAGMENTS_SCRUBBED});
+}
+
+bool node_findings_are_saved(void *context)
+{
+    struct node *node = context;
+    return atomic_load(&node->walks_unsaved) == 0;
 }
 
 void node_log_slot(void *context, uint64_t group, unsigned slot, const char *what, uint64_t bytes)

@@ -9,6 +9,7 @@ void node_work_done(void *context, struct cn_work *work);
 void node_chunk_is_coded(void *context, uint64_t conn, const struct wire_chunk_get *get);
 void node_fragment_is_corrupt(void *context, const struct cn_fragment_name *name, enum err err);
 void node_fragments_scrubbed(void *context, enum err err);
+bool node_findings_are_saved(void *context);
 void node_log_slot(void *context, uint64_t group, unsigned slot, const char *what, uint64_t bytes);
 
 #endif

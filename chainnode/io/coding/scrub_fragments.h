@@ -10,6 +10,8 @@ struct fragment_findings {
     /* ERR_CORRUPT: the walk has ended early, at an SST file that cannot be read. */
     void (*ended)(void *context, enum err err);
     void *context;
+    /* Whether the findings of all walks that have ended are durable. */
+    bool (*are_saved)(void *context);
 };
 
 /* All zero at the beginning. */

@@ -245,6 +245,11 @@ static enum err read_fragments(struct verifier *verifier, struct fragment_walk *
 
 static uint64_t fragments_step(struct verifier *verifier, const struct scrub_next *next)
 {
+    const struct fragment_findings *findings = &verifier->options.fragments;
+    /* R109: a crash before that repeats the walk. After it, only the next pass would. */
+    if (verifier->fragments.is_done && findings->ended != NULL &&
+        !findings->are_saved(findings->context))
+        return TAKEN_SOON_US;
     if (verifier->fragments.is_done)
         return end_pass(verifier, next);
     uint64_t bytes = 0;

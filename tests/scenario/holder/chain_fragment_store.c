@@ -293,10 +293,13 @@ START_TEST(the_comparison_after_a_scrub_survives_restarts)
 {
     lose_a_record_and_cut_off(1);
     tell(1, (struct cn_event){.kind = CN_EVENT_FRAGMENTS_SCRUBBED});
+    ck_assert_uint_gt(group_counts(1).unsaved, 0);
+    world_run(group.world);
     for (unsigned restarts = 0; restarts < 2; restarts++) {
-        group_wait(1);
+        ck_assert_uint_eq(group_counts(1).unsaved, 0);
         group_stop(1);
         group_start(1);
+        group_wait(1);
     }
     reconnect_and_expect_repair(1);
 

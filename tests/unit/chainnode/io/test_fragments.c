@@ -131,7 +131,8 @@ static struct scrubbed scrub(void)
     while (!value_sweep_is_done(sweep))
         (void)value_sweep_step(sweep, MEMORY);
     struct scrubbed result = {0};
-    const struct fragment_findings findings = {on_corrupt, on_end, &result};
+    const struct fragment_findings findings = {
+        .corrupt = on_corrupt, .ended = on_end, .context = &result};
     struct kv_store_view *view = kv_store_view_open(store, true);
     struct kv seen = kv_store_view_interface(view);
     kv_store_view_skip(view, sweep, cn_swept_value_matches);

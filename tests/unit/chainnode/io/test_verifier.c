@@ -360,6 +360,44 @@ START_TEST(it_stops_at_once_and_goes_on_after_a_restart)
 }
 END_TEST
 
+static atomic_uint walks_ended;
+static atomic_uint times_asked;
+static atomic_bool is_saved;
+
+static void walk_ended(void *context, enum err err)
+{
+    (void)context;
+    (void)err;
+    atomic_fetch_add(&walks_ended, 1);
+}
+
+static bool are_saved(void *context)
+{
+    (void)context;
+    atomic_fetch_add(&times_asked, 1);
+    return atomic_load(&is_saved);
+}
+
+START_TEST(a_restart_repeats_the_walk_over_fragments_unless_its_findings_are_durable)
+{
+    verifier_free(verifier);
+    options.fragments = (struct fragment_findings){.ended = walk_ended, .are_saved = are_saved};
+    verifier = verifier_new(&options);
+    order(5, 0);
+    while (told().state == WIRE_SCRUB_RUNNING && atomic_load(&times_asked) < 2) {
+        struct verifier_done done;
+        if (verifier_take(verifier, &done))
+            verifier_done_release(&done);
+        (void)sched_yield();
+    }
+    verifier_free(verifier);
+    atomic_store(&is_saved, true);
+    verifier = verifier_new(&options);
+    finish_pass();
+    ck_assert_uint_eq(atomic_load(&walks_ended), 2);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("verifier");
@@ -375,6 +413,8 @@ int main(void)
     tcase_add_loop_test(tcase, no_replica_is_verified_from_the_cache, 0, 2);
     tcase_add_test(tcase, a_scan_that_skips_swept_values_clears_no_damage);
     tcase_add_loop_test(tcase, what_cannot_be_read_is_unverified_until_it_can, 0, 2);
+    tcase_add_test(tcase,
+                   a_restart_repeats_the_walk_over_fragments_unless_its_findings_are_durable);
     suite_add_tcase(suite, tcase);
     SRunner *runner = srunner_create(suite);
     srunner_run_all(runner, CK_NORMAL);
