@@ -93,6 +93,14 @@ static bool is_idle(struct world *world)
     return workload_is_idle(world->workload);
 }
 
+/* The last order to drain or remove a node that stays may still be retried. It must not arrive
+ * during the final reboot, whose wait it would end (R156). */
+static bool is_operator_done(struct world *world)
+{
+    return world->options.disks_per_host == 0 || !faults.nodes.is_asking ||
+           process_find(world, SIM_NODE, faults.nodes.node)->is_retired;
+}
+
 static struct text missing;
 
 static bool is_quiet(struct world *world)
@@ -212,7 +220,7 @@ static void live(struct world *world, struct outcome *outcome)
     uint64_t healed_at = world->now_us;
     world_run_until(world, world->now_us + 1000000);
     workload_end(world->workload);
-    if (!run_until(world, is_idle, QUIET_US)) {
+    if (!run_until(world, is_idle, QUIET_US) || !run_until(world, is_operator_done, QUIET_US)) {
         world_fail(world, "operations are under way for ever");
         return;
     }

@@ -141,15 +141,19 @@ static void swap_back(struct chore *chore)
     fault_start_later(b, 500000);
 }
 
+/* Chains would wait for a node that is gone for good (D35), so its removal is brought to an end. So
+ * would the feature level, and the moves of replicas. */
+static bool outlasts_faults(const struct chore *chore)
+{
+    bool is_removing = chore->stage == CHORE_NODE_REMOVE || chore->stage == CHORE_NODE_UNDRAIN;
+    return is_removing && (chore->for_ever || chore->is_drained);
+}
+
 static void chore_step(struct world *world, void *subject, uint64_t number)
 {
     (void)number;
     struct chore *chore = subject;
-    /* Chains would wait for a node that is gone for good (D35), so its removal is brought to an
-     * end. So would the feature level, and the moves of replicas. */
-    bool must_end = chore->for_ever || chore->is_drained;
-    bool is_removing = chore->stage == CHORE_NODE_REMOVE || chore->stage == CHORE_NODE_UNDRAIN;
-    bool is_wanted = !faults.is_over || (must_end && is_removing);
+    bool is_wanted = !faults.is_over || outlasts_faults(chore);
     if (faults.world != world || !is_wanted || chore->is_asking)
         return;
     switch (chore->stage) {
@@ -412,10 +416,8 @@ void fault_chores_end(struct world *world)
         swap_back(&faults.swap);
     }
     struct chore *chore = &faults.nodes;
-    /* An order to remove a drained node may be on its way: it stays away, there are enough others.
-     */
-    if (chore->stage == CHORE_IDLE || chore->for_ever ||
-        (chore->is_drained && chore->stage == CHORE_NODE_REMOVE))
+    /* A node whose removal goes on stays away: there are enough others. */
+    if (chore->stage == CHORE_IDLE || chore->for_ever || outlasts_faults(chore))
         return;
     struct sim_process *node = process_find(world, SIM_NODE, chore->node);
     node->is_retired = false;
