@@ -55,10 +55,11 @@ set_tests_properties(sim PROPERTIES TIMEOUT 600 LABELS sim COST 1000)
 # In 3012315050 a maintenance runs out while its host reboots.
 # In 3012415957 the coder meets a bad sector where the chunks of a purged upload were.
 # In 3212000515 the faults end while an operator undrains a node in order to remove it.
+# In 3212001322 a former head applies its undecided entries after a restore has recorded a restart.
 foreach(seed 3012415957 3012315050 20 2063 3636464504 3806611225 3806597834 4974634917 3101647733 7000000631 7000001532 1049904666
              4207355572 4207356030 8100100671 4757523090 1705184210 1705185214 1705175404 3636470546
              3636475015 3636476039 3636477124 2574026990 1053617082 1053620804 3161283657 3161286557
-             3212000515)
+             3212000515 3212001322)
   add_test(NAME sim_seed_${seed} COMMAND catena-sim --seed ${seed})
   set_tests_properties(sim_seed_${seed} PROPERTIES TIMEOUT 120 LABELS sim)
 endforeach()

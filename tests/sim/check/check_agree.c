@@ -26,7 +26,8 @@ struct agreement {
     struct map histories[SIM_CHAINS_MAX];             /* lsn -> struct agreed */
     uint64_t last[SIM_NODES_MAX + 1][SIM_CHAINS_MAX]; /* committed lsn at the last look */
     uint64_t lives[SIM_NODES_MAX + 1];                /* generation at the last look */
-    uint64_t restarted[SIM_CHAINS_MAX]; /* the epoch of the latest chain-restart-from; 0: none */
+    uint64_t restarted[SIM_CHAINS_MAX];   /* the epoch of the latest chain-restart-from; 0: none */
+    struct plan_row rows[SIM_CHAINS_MAX]; /* the newest active configuration, for its restarts */
     bool was_syncing[SIM_NODES_MAX + 1][SIM_CHAINS_MAX]; /* at the last look */
     bool is_splitting;
     uint64_t founding;     /* of the latest restore; 0: there was none */
@@ -72,6 +73,17 @@ static void compare(struct sim_process *process, uint32_t chain, const struct cn
     }
 }
 
+/* A stale copy that is ahead of a restart applies its whole log before it is set aside (R62), also
+ * if a restore has recorded that restart (R164). The chain may go on without those entries. */
+static bool has_applied_lost_entries(const struct plan_row *row, const struct cn_chain_view *view)
+{
+    for (uint32_t i = 0; i < row->restarts_count; i++)
+        if (view->applied.epoch < row->restarts[i].epoch &&
+            origin_compare(view->applied, row->restarts[i].position) > 0)
+            return view->pending_count == 0;
+    return false;
+}
+
 void agreement_node(struct sim_process *process)
 {
     struct world *world = process->world;
@@ -92,6 +104,8 @@ void agreement_node(struct sim_process *process)
             continue;
         /* A stale copy applies its own undecided entries before it is split or set aside (R62). */
         if (!is_member && (world->may_split || agreement->restarted[chain] != 0))
+            continue;
+        if (!is_member && has_applied_lost_entries(&agreement->rows[chain], &view))
             continue;
         if (view.epoch < agreement->restarted[chain])
             continue; /* it holds the history that was given up */
@@ -117,6 +131,8 @@ static void note_time(struct world *world, uint64_t time_ms, uint64_t *latest_ms
 static void note_restarts(struct agreement *agreement, const struct cm_state *state)
 {
     for (uint32_t c = 0; c < state->chain_count; c++) {
+        if (state->chains[c].active.epoch > agreement->rows[c].epoch)
+            agreement->rows[c] = state->chains[c].active;
         if (state->chains[c].mark_since <= agreement->restarted[c])
             continue;
         agreement->restarted[c] = state->chains[c].mark_since;
