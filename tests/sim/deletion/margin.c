@@ -8,7 +8,6 @@
 #include "chainnode/core/format/rows_multi.h"
 #include "chainnode/core/format/rows_version.h"
 #include "chainnode/core/format/set_aside_stored.h"
-#include "chainnode/core/state/rows_log.h"
 #include "tests/sim/check/restarts.h"
 #include "tests/sim/coding/stripes.h"
 #include "tests/sim/deletion/losses.h"
@@ -163,27 +162,6 @@ static bool is_chunk(struct slice record)
     return stripe != NULL && stripe->deleted == 0;
 }
 
-/* A DECODED entry keeps its chunk in the log until it is applied. By then the fragments may be
- * gone, because the DEAD record follows at once (R102). */
-static bool has_chunk_in_log(struct survey *survey, uint32_t id, struct cn_chunk_name name)
-{
-    struct kv kv = disk_of(survey, id);
-    struct cn_key from = cn_key_chain(name.chain);
-    struct cn_key to = cn_key_chain(name.chain + 1);
-    struct kv_scan log =
-        kv_scan_begin(&kv, CN_FAMILY_PENDING, cn_key_slice(&from), cn_key_slice(&to));
-    bool is_there = false;
-    while (!is_there && kv_scan_next(&log)) {
-        struct cn_pending_row entry;
-        is_there = cn_pending_row_decode(log.key, log.value, &entry) &&
-                   entry.update.kind == WIRE_ENTRY_DECODED &&
-                   id128_equal(entry.update.stage.upload, name.upload) &&
-                   entry.update.stage.index == name.index;
-    }
-    (void)kv_scan_end(&log);
-    return is_there;
-}
-
 /* ---- rows of a stale replica ---- */
 
 static bool has_row(struct survey *survey, uint32_t id, uint32_t chain, const struct row *row)
@@ -207,29 +185,18 @@ static bool is_needed(struct survey *survey, uint32_t chain, const struct row *r
            has_row(survey, id, chain, row) && !losses_have_row(survey->node, row->family, row->key);
 }
 
-/* A replica that has applied less than the foremost has the rest in its log. A record's version
- * does not tell which entry wrote it: a kept record, for one, has the version of its object (R89).
- */
+/* A replica that has applied less than the stale one has the rest in its log. */
 static bool has_row_in_log(struct survey *survey, uint32_t id, uint32_t chain,
                            const struct row *row)
 {
     struct origin own = position_on(survey, id, chain);
-    struct cn_chunk_name name;
+    struct cn_object_row record;
     if (origin_is_none(own) || !cm_row_has_node(orders_chain(chain), id))
         return false;
-    if (row->family != CN_FAMILY_CHUNKS)
-        return origin_compare(own, position_on(survey, foremost(survey, chain), chain)) < 0;
-    return cn_chunk_name_of(row->key, &name) &&
-           has_chunk_in_log(survey, id, (struct cn_chunk_name){chain, name.upload, name.index});
-}
-
-/* A replica that has left since the order stopped at another position than the foremost has now. It
- * may have the row in its log, or have applied its deletion. */
-static bool has_left_since(const struct survey *survey, const struct order *order, uint32_t id,
-                           uint32_t chain, const struct row *row)
-{
-    return orders_left_us(chain, id) > order->proposed_us &&
-           !losses_have_row(node_with(survey, id), row->family, row->key);
+    if (row->family == CN_FAMILY_OBJECTS && cn_object_row_decode(row->value, &record))
+        return origin_compare(own, record.version) < 0;
+    return row->family == CN_FAMILY_MULTI &&
+           origin_compare(own, position_on(survey, foremost(survey, chain), chain)) < 0;
 }
 
 /* The set of the nodes that have the row or are excused. The one that deletes may serve a child. */
@@ -240,9 +207,8 @@ static uint32_t find_copies(struct survey *survey, const struct order *order, ui
     for (uint32_t id = 1; id <= survey->node->world->options.nodes; id++) {
         if (id == survey->node->id && chain == bytes_get_u32(row->key.data))
             continue;
-        bool is_there = counts(survey, id) && (has_row(survey, id, chain, row) ||
-                                               has_row_in_log(survey, id, chain, row) ||
-                                               has_left_since(survey, order, id, chain, row));
+        bool is_there = counts(survey, id) &&
+                        (has_row(survey, id, chain, row) || has_row_in_log(survey, id, chain, row));
         if (is_there || losses_excuse(order, node_with(survey, id), row->family, row->key))
             holders |= 1U << id;
     }
@@ -312,13 +278,9 @@ enum margin margin_of_stripe(struct survey *survey, const struct order *order,
 {
     uint32_t chain = orders_chain_of_stripe(&stub->stripe);
     uint32_t id = foremost(survey, chain);
-    const struct cn_chunk_name name = {chain, stub->stripe.upload, stub->stripe.index};
-    /* A power loss may undo the application of entries that were committed. */
-    bool is_decoded =
-        id != 0 && order_for_attempt(&stub->stripe) != NULL && has_chunk_in_log(survey, id, name);
-    bool is_needed = id != 0 && !is_decoded && has_stub(survey, id, chain, &stub->stripe) &&
+    bool is_needed = id != 0 && has_stub(survey, id, chain, &stub->stripe) &&
                      !is_restarted_since(chain, order) &&
-                     is_referenced(survey, chain, name.upload, name.index);
+                     is_referenced(survey, chain, stub->stripe.upload, stub->stripe.index);
     for (unsigned slot = 0; is_needed && slot < erasure_width(stub->shape); slot++)
         if (!survey_has_fragment(survey, order, stub, slot)) {
             world_trace(survey->node->world,

@@ -37,7 +37,6 @@ static struct {
     uint32_t founded;
     uint32_t chain_count;
     struct plan_row rows[SIM_CHAINS_MAX];
-    uint64_t left_us[SIM_CHAINS_MAX][SIM_NODES_MAX + 1];
     struct order implied;
 } all;
 
@@ -155,15 +154,6 @@ static void observe_records(const struct cm_state *state, uint64_t proposed_us)
                      (struct order){proposed_us, 0});
 }
 
-static void observe_chain(uint32_t chain, const struct plan_row *row)
-{
-    for (uint32_t i = 0; i < all.rows[chain].members_count; i++)
-        all.left_us[chain][all.rows[chain].members[i].node] = all.world->now_us;
-    for (uint32_t i = 0; i < row->members_count; i++)
-        all.left_us[chain][row->members[i].node] = 0;
-    all.rows[chain] = *row;
-}
-
 /* One step may apply several commands. The oldest of them gives the time. */
 void orders_observe_master(const struct server *server)
 {
@@ -188,7 +178,7 @@ void orders_observe_master(const struct server *server)
     all.chain_count = state->chain_count;
     all.founded = state->chains_founded != 0 ? state->chains_founded : state->chain_count;
     for (uint32_t c = 0; c < state->chain_count; c++)
-        observe_chain(c, &state->chains[c].active);
+        all.rows[c] = state->chains[c].active;
     observe_copies(state, *proposed_us);
     observe_records(state, *proposed_us);
 }
@@ -250,11 +240,6 @@ void orders_note_discard(const struct sim_process *node, uint32_t number)
 const struct plan_row *orders_chain(uint32_t chain)
 {
     return chain < all.chain_count ? &all.rows[chain] : NULL;
-}
-
-uint64_t orders_left_us(uint32_t chain, uint32_t node)
-{
-    return all.left_us[chain][node];
 }
 
 uint32_t orders_features(void)

@@ -24,8 +24,6 @@ void orders_note_discard(const struct sim_process *node, uint32_t number);
 /* The newest committed configuration, also while the masters have no leader. NULL: there is no such
  * chain. */
 const struct plan_row *orders_chain(uint32_t chain);
-/* When the node ceased to be a replica of the chain. 0: it is one, or never was. */
-uint64_t orders_left_us(uint32_t chain, uint32_t node);
 /* The highest feature level that was committed. */
 uint32_t orders_features(void);
 /* Whether `older` has, or had before a split, the keys of `heir`. */
