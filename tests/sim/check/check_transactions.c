@@ -26,6 +26,7 @@ struct txn {
     enum err outcome;
     bool is_versioned;
     uint32_t keys; /* the set of those that it checks or writes */
+    uint32_t home_key;
     struct put puts[TXN_KEYS];
 };
 
@@ -114,6 +115,9 @@ struct buf *txn_value_new(struct txn *txn, const struct txn_part *part)
 
 void txn_note_key(struct txn *txn, uint32_t key)
 {
+    if (txn->keys == 0) {
+        txn->home_key = key;
+    }
     txn->keys |= 1U << key;
 }
 
@@ -307,6 +311,13 @@ static bool is_in_doubt(const struct txn *txn, uint32_t key)
     return txn->outcome == ERR_OK || is_restarted(txn, txn->return_at);
 }
 
+/* Only the loss of the commit record lets a chain discard its share while others keep theirs. */
+static bool may_lose_share(const struct txn *txn, uint32_t key)
+{
+    return restarted_since(place_of_key(txn->home_key), txn->call_at) &&
+           (txn->outcome == ERR_OUTCOME_UNKNOWN || is_in_doubt(txn, key));
+}
+
 static bool has_outcome(const struct txn *txn)
 {
     for (uint32_t key = 0; key < TXN_KEYS; key++) {
@@ -334,6 +345,10 @@ static void add_serial_access(const struct access *access)
 {
     const struct txn *txn = access->txn;
     struct txn_value value = access->value;
+    if (access->is_write && may_lose_share(txn, access->key)) {
+        serial_write_in_doubt(all.serial, access->id, serial_key(access));
+        return;
+    }
     if (access->is_write) {
         bool is_placed = txn->outcome == ERR_OK && !is_in_doubt(txn, access->key);
         serial_write(all.serial, access->id, serial_key(access), is_placed ? value.version.lsn : 0);

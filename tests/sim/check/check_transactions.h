@@ -42,7 +42,7 @@ struct slice txn_key(uint32_t key);
 void txn_note_versioning(void);
 
 struct txn *txn_call(const char *kind);
-/* It checks or writes this key. */
+/* It checks or writes this key. The first one is its home key. */
 void txn_note_key(struct txn *txn, uint32_t key);
 /* The value that the transaction puts. No two values of a key have the same size. */
 struct buf *txn_value_new(struct txn *txn, const struct txn_part *part);

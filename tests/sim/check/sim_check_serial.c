@@ -136,6 +136,26 @@ START_TEST(unknown_outcome_may_come_late_but_not_by_half)
 }
 END_TEST
 
+START_TEST(write_in_doubt_counts_only_once_it_is_read)
+{
+    for (uint32_t is_in_doubt = 0; is_in_doubt <= 1; is_in_doubt++) {
+        begin(0, 0);
+        uint32_t torn = wrote(ran(SERIAL_UNKNOWN, 1, 2), X, 0);
+        saw(torn, Y, SERIAL_INITIAL, 0);
+        if (is_in_doubt) {
+            serial_write_in_doubt(history, torn, Y);
+        } else {
+            wrote(torn, Y, 0);
+        }
+        saw(ran(SERIAL_COMMITTED, 3, 4), X, torn, 9);
+        saw(wrote(ran(SERIAL_COMMITTED, 5, 6), Y, 0), Y, SERIAL_INITIAL, 0);
+        ck_assert_int_eq(judge(), is_in_doubt ? SERIAL_GOOD : SERIAL_LOST_UPDATE);
+        saw(concurrent(), Y, torn, 7);
+        ck_assert_int_eq(judge(), SERIAL_CYCLE);
+    }
+}
+END_TEST
+
 START_TEST(snapshot_shows_one_instant_of_its_creation_forever)
 {
     for (uint32_t shown = 0; shown <= 3; shown++) {
@@ -266,6 +286,7 @@ SUITE_MAIN("check_serial", value_needs_a_writer_that_was_not_aborted, write_that
            keys_written_in_opposite_orders_are_a_cycle, write_skew_is_found_and_explained,
            readers_must_agree_on_the_order_of_independent_writes,
            unknown_outcome_may_come_late_but_not_by_half,
+           write_in_doubt_counts_only_once_it_is_read,
            snapshot_shows_one_instant_of_its_creation_forever,
            reader_of_all_accounts_must_find_the_total, one_stale_read_is_found_in_a_long_history,
            verdict_agrees_with_a_search_of_all_orders)

@@ -19,6 +19,7 @@ struct access {
     uint32_t id;
     uint32_t key;
     struct serial_value value; /* a write has only the position */
+    bool is_in_doubt;
 };
 
 struct accesses {
@@ -105,13 +106,19 @@ void serial_read(struct serial_history *history, uint32_t id, uint32_t key,
                  struct serial_value value)
 {
     PRE(id > 0 && id < history->count);
-    add_access(&history->reads, (struct access){id, key, value});
+    add_access(&history->reads, (struct access){id, key, value, false});
 }
 
 void serial_write(struct serial_history *history, uint32_t id, uint32_t key, uint64_t position)
 {
     PRE(id > 0 && id < history->count);
-    add_access(&history->writes, (struct access){id, key, {.position = position}});
+    add_access(&history->writes, (struct access){id, key, {.position = position}, false});
+}
+
+void serial_write_in_doubt(struct serial_history *history, uint32_t id, uint32_t key)
+{
+    PRE(id > 0 && id < history->count);
+    add_access(&history->writes, (struct access){.id = id, .key = key, .is_in_doubt = true});
 }
 
 /* ---- sorting and searching ---- */
@@ -267,7 +274,7 @@ static struct ranking rank_writes(const struct serial_history *history)
         struct rank rank = {write->key, write->id, write->value.position, false};
         if (rank.position == 0) {
             const struct access *read = find_access(&history->reads, write->id, write->key);
-            if (read == NULL || read->value.writer == SERIAL_ANONYMOUS) {
+            if (write->is_in_doubt || read == NULL || read->value.writer == SERIAL_ANONYMOUS) {
                 continue;
             }
             rank.position = read->value.position;

@@ -60,6 +60,9 @@ void serial_read(struct serial_history *history, uint32_t id, uint32_t key,
 /* At most once for each key of a transaction. A position of 0 means that the writer does not know
  * it; readers may. */
 void serial_write(struct serial_history *history, uint32_t id, uint32_t key, uint64_t position);
+/* Instead of serial_write(), for a write that may have been lost although the rest of its
+ * transaction took effect. It counts only if somebody has read it. */
+void serial_write_in_doubt(struct serial_history *history, uint32_t id, uint32_t key);
 
 enum serial_verdict {
     SERIAL_GOOD,
