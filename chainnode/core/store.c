@@ -215,7 +215,8 @@ static void emit_batch(struct cn_core *core)
             store->is_sync = true;
     }
     cn_jobs_write(core, CN_AFTER_CHAINS, store, batch);
-    cn_bad_chunks_write(core, batch);
+    if (cn_bad_chunks_write(core, batch))
+        store->is_sync = true;
     if (core->is_dead) { /* a read failed half-way: nothing of this may be written */
         kv_batch_free(batch);
         return;

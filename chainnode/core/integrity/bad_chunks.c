@@ -299,15 +299,17 @@ static void follow(struct cn_core *core, const struct kv_op *op)
         remove_range(core, op->key, end);
 }
 
-void cn_bad_chunks_write(struct cn_core *core, struct kv_batch *batch)
+bool cn_bad_chunks_write(struct cn_core *core, struct kv_batch *batch)
 {
     for (size_t i = 0; i < batch->count; i++)
         follow(core, &batch->ops[i]);
     struct kv_batch *changes = CN_DAMAGE(core)->unsaved;
     if (changes == NULL)
-        return;
+        return false;
+    bool has_new_entry = false;
     for (size_t i = 0; i < changes->count; i++) {
         const struct kv_op *op = &changes->ops[i];
+        has_new_entry = has_new_entry || op->kind == KV_OP_PUT;
         if (op->kind == KV_OP_PUT)
             kv_batch_put(batch, op->family, op->key, op->value, op->payload);
         else
@@ -315,4 +317,5 @@ void cn_bad_chunks_write(struct cn_core *core, struct kv_batch *batch)
     }
     kv_batch_free(changes);
     CN_DAMAGE(core)->unsaved = NULL;
+    return has_new_entry;
 }

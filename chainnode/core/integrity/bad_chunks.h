@@ -37,7 +37,8 @@ void cn_bad_chunks_found(struct cn_core *core, struct cn_chain *chain,
                          const struct cn_verified *verified, uint64_t token);
 
 /* The last step in filling a batch: the list follows what the batch does to chunks, and its changes
- * go into the same batch. */
-void cn_bad_chunks_write(struct cn_core *core, struct kv_batch *batch);
+ * go into the same batch. True: the batch must be synced, because a lost entry would let the
+ * replica count as intact (R146). A lost removal only costs a read. */
+bool cn_bad_chunks_write(struct cn_core *core, struct kv_batch *batch);
 
 #endif

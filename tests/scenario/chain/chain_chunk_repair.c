@@ -239,6 +239,22 @@ START_TEST(a_lost_chunk_survives_a_restart_and_returns_with_a_node)
 }
 END_TEST
 
+/* Nothing else is written, and nobody reads the chunk again. */
+START_TEST(a_finding_survives_a_power_loss_before_its_repair)
+{
+    damage(1, 0, 0);
+    world->filter = loses_fetched;
+    scrub("1");
+    ck_assert_uint_eq(flags(1), WIRE_REPORT_CORRUPT);
+    world_crash(world, 1, 0);
+    world->filter = NULL;
+    world_restart(world, 1);
+    reconfigure("123");
+    world_advance(world, 10000000);
+    assert_intact("123");
+}
+END_TEST
+
 START_TEST(a_chunk_that_is_deleted_during_its_repair_does_not_return)
 {
     struct text fault;
@@ -438,6 +454,7 @@ int main(void)
         a_resync_keeps_the_joiners_intact_chunk_and_the_source_gets_it,
         a_lost_chunk_is_named_and_does_not_hold_up_replication,
         a_lost_chunk_survives_a_restart_and_returns_with_a_node,
+        a_finding_survives_a_power_loss_before_its_repair,
         a_chunk_that_is_deleted_during_its_repair_does_not_return,
         a_missing_chunk_that_is_deleted_while_its_replica_is_away_does_not_return,
         a_missing_chunk_is_fetched_or_gets_a_placeholder,
