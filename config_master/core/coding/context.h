@@ -52,6 +52,7 @@ struct cm_group_facts {
     bool has_lost;     /* some holder has found a stripe that cannot be decoded */
     bool is_short;     /* some stripe may be undecodable without the fragments of a former holder */
     bool is_confirmed; /* each running source has reported; a holder, in this epoch (R109) */
+    bool is_readable;  /* k slots are available and confirmed, and no stripe is lost */
     bool is_used;      /* some chain has stripes in it */
     bool has_data;     /* it may have stripes */
     bool is_exposed;   /* it would not survive the loss of one of several hosts */

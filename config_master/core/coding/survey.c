@@ -246,17 +246,27 @@ static bool may_be_short(const struct cm_group_facts *facts)
     return facts->margin < 0;
 }
 
+static bool has_confirmed(const struct cm_group_facts *facts, uint32_t slot)
+{
+    const struct wire_slot_report *report = cm_slot_report(facts, slot);
+    return facts->group->slots[slot].is_complete ? report != NULL && report->is_complete
+                                                 : facts->slots[slot].source->report != NULL;
+}
+
 static bool is_confirmed(const struct cm_group_facts *facts)
 {
-    for (uint32_t i = 0; i < cm_shape_width(facts->group->shape); i++) {
-        const struct cm_coding_node *source = facts->slots[i].source;
-        const struct wire_slot_report *report = cm_slot_report(facts, i);
-        if (source != NULL &&
-            (facts->group->slots[i].is_complete ? report == NULL || !report->is_complete
-                                                : source->report == NULL))
+    for (uint32_t i = 0; i < cm_shape_width(facts->group->shape); i++)
+        if (facts->slots[i].source != NULL && !has_confirmed(facts, i))
             return false;
-    }
     return true;
+}
+
+static bool is_readable(const struct cm_group_facts *facts)
+{
+    uint32_t intact = 0;
+    for (uint32_t i = 0; i < cm_shape_width(facts->group->shape); i++)
+        intact += facts->slots[i].is_available && has_confirmed(facts, i);
+    return intact >= facts->group->shape.k && !facts->has_lost;
 }
 
 static void measure_group(struct cm_core *core, struct cm_group_book *book)
@@ -282,6 +292,7 @@ static void measure_group(struct cm_core *core, struct cm_group_book *book)
     facts->is_exposed = core->coding->holders.hosts > 1 && members.count > 0 &&
                         pl_group_hosts_tolerated(&members) == 0;
     facts->is_confirmed = is_confirmed(facts);
+    facts->is_readable = is_readable(facts);
     if (facts->margin < shape.m || !facts->is_confirmed || !cm_group_is_complete(facts->group))
         book->unsound_us = core->now_us;
 }

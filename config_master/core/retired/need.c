@@ -115,6 +115,27 @@ static struct successors of_group(const struct cm_core *core, uint64_t id)
     return state;
 }
 
+/* A stale replica may have the bytes of chunks that were coded since, in any group. A full margin
+ * is not asked for, because a rebuild may be waiting for the space of that replica. */
+static enum cm_need need_of_coded_chunks(const struct cm_core *core, uint64_t *ret_group)
+{
+    enum cm_need worst = CM_NEED_NONE;
+    for (uint32_t i = 0; i < core->state->groups.count; i++) {
+        const struct cm_group *group = &core->state->groups.items[i];
+        const struct cm_group_book *book = map_get(&core->coding->books, group->id);
+        bool is_safe = book != NULL && book->surveyed_version == group->version &&
+                       (!book->facts.has_data || book->facts.is_readable);
+        if (is_safe || group->state == WIRE_GROUP_RETIRED)
+            continue;
+        enum cm_need need = of_group(core, group->id).need;
+        if (need > worst) {
+            worst = need;
+            *ret_group = group->id;
+        }
+    }
+    return worst;
+}
+
 /* ---- the predicate ---- */
 
 enum cm_need cm_retired_need(const struct cm_core *core, enum wire_retired_kind kind,
@@ -134,6 +155,9 @@ enum cm_need cm_retired_need(const struct cm_core *core, enum wire_retired_kind 
     uint64_t since_us =
         later(later(state.since_us, core->since_us), owner == NULL ? 0 : owner->alive_since_us);
     weigh(&state, core->now_us < since_us + grace_us, CM_NEED_GRACE);
+    uint64_t group = 0;
+    if (kind == WIRE_RETIRED_REPLICA && state.need == CM_NEED_NONE)
+        return need_of_coded_chunks(core, &group);
     return state.need;
 }
 
@@ -194,10 +218,12 @@ struct cm_blocker cm_retired_blocker(const struct cm_core *core, const struct cm
     struct cm_blocker blocker = {0};
     if (live != NULL && (live->set_aside.waiting > 0 || live->set_aside.undecided > 0))
         count(&blocker, WIRE_RETIRED_SET_ASIDE, 0, CM_NEED_SUCCESSORS);
+    bool may_have_replica = !is_listed[WIRE_RETIRED_REPLICA];
     for (uint32_t i = 0; disk != NULL && i < disk->count; i++) {
         const struct wire_retired *name = &disk->copies[i].name;
         if (!is_listed[name->kind] || cm_retired_epoch(state, node, name) == 0)
             continue;
+        may_have_replica = may_have_replica || name->kind == WIRE_RETIRED_REPLICA;
         if (name->kind == WIRE_RETIRED_REPLICA)
             count(&blocker, WIRE_RETIRED_REPLICA, name->subject,
                   of_family(core, (uint32_t)name->subject).need);
@@ -209,6 +235,10 @@ struct cm_blocker cm_retired_blocker(const struct cm_core *core, const struct cm
     for (uint32_t i = 0; !is_listed[WIRE_RETIRED_SLOT] && i < state->groups.count; i++)
         if (state->groups.items[i].state != WIRE_GROUP_RETIRED)
             count_group(core, node, state->groups.items[i].id, &blocker);
+    uint64_t group = 0;
+    enum cm_need need = may_have_replica ? need_of_coded_chunks(core, &group) : CM_NEED_NONE;
+    if (need > blocker.need)
+        count(&blocker, WIRE_RETIRED_SLOT, group, need);
     return blocker;
 }
 

@@ -264,6 +264,40 @@ START_TEST(a_slot_is_listed_and_ordered_and_then_forgotten)
 }
 END_TEST
 
+/* The chains are healthy, but have only stubs of the chunks that the stale replicas have. */
+START_TEST(stale_replicas_stay_while_coded_data_may_be_unreadable)
+{
+    start_on("abcdefg");
+    uint32_t chain = drain();
+    ck_assert_int_eq(set_coding("data", "4+2"), ERR_OK);
+    run_s(1);
+    fill(GIB);
+    world_node(&world, DRAINED)->stale_replicas = listed();
+    holders[1].lacking = holders[3].lacking = holders[4].lacking = 1;
+    run_s(2);
+    set("delete-after", 0);
+    ck_assert(!may_delete(chain));
+    ck_assert_int_eq(remove_node(), ERR_BUSY);
+    expect(reply_text(), "coding group");
+
+    holders[4].lacking = 0;
+    holders[4].is_stalled = true;
+    run_s(2);
+    ck_assert(!may_delete(chain));
+    holders[4].is_stalled = false;
+    holders[1].lost = 1;
+    run_s(2);
+    ck_assert(!may_delete(chain));
+
+    /* The other two may be waiting for the space. */
+    holders[1].lost = 0;
+    run_s(2);
+    ck_assert(may_delete(chain));
+    ck_assert_int_eq(remove_node(), ERR_OK);
+    world_release(&world);
+}
+END_TEST
+
 static const struct wire_retired set_aside = {WIRE_RETIRED_SET_ASIDE, 1, 7, 9};
 
 static void gives_up(const struct world_node *node, struct wire_heartbeat *beat)
@@ -514,6 +548,7 @@ SUITE_MAIN("cm_retired", a_replica_is_listed_while_it_has_no_role_and_is_on_the_
            a_chain_that_lacks_a_replica_needs_its_stale_ones,
            below_the_level_the_same_predicate_decides_without_a_record,
            a_slot_is_listed_and_ordered_and_then_forgotten,
+           stale_replicas_stay_while_coded_data_may_be_unreadable,
            what_an_operator_gives_up_is_ordered_at_once,
            a_master_that_starts_before_the_nodes_removes_no_drained_node,
            damage_in_a_chain_that_a_node_never_had_does_not_keep_it,
