@@ -287,6 +287,28 @@ static bool is_unused_child(const struct trial *trial, uint32_t chain)
     return false;
 }
 
+/* R62: a node that was interrupted while it copied out a child's keys begins again, and first
+ * deletes what it had copied. Until the end that replica has no position. */
+static bool is_copied_again(const struct trial *trial, uint32_t chain, const struct row *row)
+{
+    struct cn_state_row state;
+    if (!read_state(&trial->before, chain, &state) || !state.is_syncing ||
+        !origin_is_none(state.committed))
+        return false;
+    bool is_in_source = false;
+    struct buf *key = buf_copy(row->key);
+    for (uint32_t older = 0; older < chain && !is_in_source; older++) {
+        struct buf *value = NULL;
+        bytes_put_u32(key->data, older);
+        if (orders_is_ancestor(older, chain) && !has_role(trial->node, older))
+            (void)kv_get(&trial->after, row->family, buf_slice(key), &value);
+        is_in_source = value != NULL && slice_equal(buf_slice(value), row->value);
+        buf_unref(value);
+    }
+    buf_unref(key);
+    return is_in_source;
+}
+
 static void judge_stale_row(struct trial *trial, const struct row *row)
 {
     uint32_t chain = bytes_get_u32(row->key.data);
@@ -304,7 +326,8 @@ static void judge_stale_row(struct trial *trial, const struct row *row)
         return;
     }
     all.counts.judged[DELETION_STALE_REPLICA]++;
-    expect_no_lost_history(trial->node, chain, order->proposed_us);
+    if (!is_copied_again(trial, chain, row))
+        expect_no_lost_history(trial->node, chain, order->proposed_us);
     note_margin(trial, row, margin_of_row(&trial->survey, order, row));
 }
 
