@@ -7,6 +7,7 @@
 #include "chainnode/core/format/rows_multi.h"
 #include "chainnode/core/format/rows_version.h"
 #include "chainnode/core/objects/object.h"
+#include "chainnode/core/replica/lineage.h"
 #include "chainnode/salvage/intents.h"
 
 enum { BUCKET_OFFSET = 4, NAME_OFFSET = 12 };
@@ -273,16 +274,12 @@ static bool find_missed_restart(struct walk *walk, const struct salvage_rank *ra
     const struct salvage_replica *replica = rank->replica;
     uint64_t known =
         replica->lineage.is_known ? replica->lineage.restart_epoch : replica->row.epoch;
-    walk->lost_after = replica->position;
-    for (uint32_t i = 0; config != NULL && i < config->restarts_count; i++) {
-        const struct wire_restart *restart = &config->restarts[i];
-        if (restart->epoch <= known)
-            continue;
-        walk->lost_before = (struct origin){restart->epoch, 0};
-        if (origin_compare(restart->position, walk->lost_after) < 0)
-            walk->lost_after = restart->position;
-    }
-    return rank->has_keys && !rank->is_current &&
+    if (config == NULL)
+        return false;
+    struct wire_restart missed = cn_restarts_after(config->restarts, config->restarts_count, known);
+    walk->lost_after = missed.position;
+    walk->lost_before = (struct origin){missed.epoch, 0};
+    return missed.epoch != 0 && rank->has_keys && !rank->is_current &&
            origin_compare(walk->lost_after, replica->position) < 0;
 }
 

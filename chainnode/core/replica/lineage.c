@@ -125,20 +125,29 @@ bool cn_is_new_to_restart(const struct cn_core *core, const struct cn_chain *cha
            cn_is_restarted_since(chain, chain->applied);
 }
 
+/* Positions compare only within one history. A restart from a replica that had itself missed a
+ * restart goes back to another history, so that earlier restart counts too. */
+struct wire_restart cn_restarts_after(const struct wire_restart *restarts, uint32_t count,
+                                      uint64_t epoch)
+{
+    if (count == 0 || restarts[count - 1].epoch <= epoch)
+        return (struct wire_restart){0};
+    struct wire_restart all = restarts[count - 1];
+    for (uint32_t i = count - 1; i-- > 0;)
+        if ((restarts[i].epoch > epoch || restarts[i].epoch > all.position.epoch) &&
+            origin_compare(restarts[i].position, all.position) < 0)
+            all.position = restarts[i].position;
+    return all;
+}
+
 /* An incomplete copy may have records that are newer than its position. */
 static bool is_ahead(const struct cn_chain *copy, const struct cn_row *row,
                      struct wire_restart *ret_restart)
 {
-    struct wire_restart missed = {0};
-    for (uint32_t i = 0; i < row->restarts_count; i++) {
-        const struct wire_restart *restart = &row->restarts[i];
-        if (restart->epoch <= CN_LINEAGE(copy)->restart_epoch ||
-            restart->epoch <= copy->applied.epoch)
-            continue;
-        if (missed.epoch == 0 || origin_compare(restart->position, missed.position) < 0)
-            missed.position = restart->position;
-        missed.epoch = restart->epoch;
-    }
+    uint64_t known = CN_LINEAGE(copy)->restart_epoch;
+    struct wire_restart missed =
+        cn_restarts_after(row->restarts, row->restarts_count,
+                          known > copy->applied.epoch ? known : copy->applied.epoch);
     *ret_restart = missed;
     return missed.epoch != 0 && !PLANTED(R62_NOT_SET_ASIDE) &&
            (copy->is_syncing || origin_compare(copy->applied, missed.position) > 0);

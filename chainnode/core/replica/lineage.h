@@ -30,8 +30,12 @@ bool cn_row_has_live_member(const struct cn_core *core, const struct cn_row *row
  * A restart that a restore has recorded does not count: nobody has given anything up (R164). */
 bool cn_is_new_to_restart(const struct cn_core *core, const struct cn_chain *chain);
 
-/* Whether the copy may have updates that restarts of its chain lost. *ret_restart: the epoch of the
- * newest of these restarts, and the lowest of their positions. */
+/* The restarts after `epoch` as one: the epoch of the newest, and a position up to which the chain
+ * still has the updates of a copy that missed them. All zero if there is none. */
+struct wire_restart cn_restarts_after(const struct wire_restart *restarts, uint32_t count,
+                                      uint64_t epoch);
+/* Whether the copy may have updates that restarts of its chain lost. *ret_restart: those that it
+ * has missed, as one. */
 bool cn_is_ahead_of_restart(const struct cn_core *core, const struct cn_chain *chain,
                             struct wire_restart *ret_restart);
 /* The copy may have all keys that the chain had after this many splits. Without a lineage record

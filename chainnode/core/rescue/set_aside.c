@@ -17,12 +17,24 @@
 #include "chainnode/core/types/spaces.h"
 #include "placement/placement.h"
 
+/* Such a copy lacks what that restart lost, so `recover` must not take it for a newer state of the
+ * copies with lower positions. */
+static bool spans_restart(const struct cn_chain *chain, struct origin from)
+{
+    for (uint32_t i = 0; i < chain->row.restarts_count; i++) {
+        uint64_t epoch = chain->row.restarts[i].epoch;
+        if (from.epoch < epoch && epoch <= chain->settled.epoch)
+            return true;
+    }
+    return false;
+}
+
 struct cn_set_aside *cn_set_aside_begin(struct cn_core *core, const struct cn_chain *chain,
                                         struct wire_restart restart)
 {
     struct cn_set_aside *aside = cn_set_aside_add(core);
     bool is_complete = chain->is_complete && !chain->is_syncing && !chain->is_log_broken &&
-                       !chain->proof.is_rotten;
+                       !chain->proof.is_rotten && !spans_restart(chain, restart.position);
     aside->copy.chain = chain->id;
     aside->copy.state = WIRE_COPY_MOVING;
     aside->copy.flags = is_complete ? 0 : WIRE_COPY_INCOMPLETE;

@@ -1,7 +1,9 @@
 /* What a restarted chain makes of its records: versions and their objects (R159), snapshots (R141),
  * and a split that was under way (R50). */
+#include "chainnode/core/format/disk_chains.h"
 #include "chainnode/core/format/rows_version.h"
 #include "chainnode/core/types/cn_internal.h"
+#include "tests/scenario/chain/lib/set_aside_copy.h"
 #include "tests/scenario/restart/restarts.h"
 #include "wire/version_id.h"
 
@@ -331,6 +333,35 @@ START_TEST(a_restart_from_a_replica_that_left_during_the_split_serves_both_halve
 }
 END_TEST
 
+START_TEST(a_restart_from_a_higher_position_of_another_history_sets_objects_aside)
+{
+    aside_lose_objects();
+    aside_lose_objects_again();
+    ck_assert_uint_eq(aside_return().flags, 0);
+}
+END_TEST
+
+/* Otherwise `recover` would skip the objects of node 1 once it has recovered those of node 2. */
+START_TEST(a_copy_that_spans_a_restart_does_not_stand_for_older_copies)
+{
+    aside_lose_objects();
+    expect(world_put(world, 0, "other", "other"), ERR_OK);
+    world_advance(world, SETTLE_US);
+    restart_from(0, 3);
+    for (uint32_t node = 1; node <= 2; node++) {
+        world_restart(world, node);
+        world_advance(world, SETTLE_US);
+        struct wire_message list = {.type = WIRE_RESCUE};
+        list.u.rescue =
+            (struct wire_rescue){.request = ++world->next_request, .number = CN_SET_ASIDE_FIRST};
+        world_client(world, node, 1, &list);
+        const struct wire_rescued *reply = &world_reply(world, list.u.rescue.request)->u.rescued;
+        ck_assert_uint_eq(reply->copies_count, 1);
+        ck_assert_uint_eq(reply->copies[0].flags, node == 2 ? WIRE_COPY_INCOMPLETE : 0);
+    }
+}
+END_TEST
+
 int main(void)
 {
     const TTest *tests[] = {
@@ -348,6 +379,8 @@ int main(void)
         a_restart_while_the_halves_are_prepared_sets_both_aside,
         a_restart_while_the_chain_is_frozen_for_its_split_sets_both_halves_aside,
         a_restart_from_a_replica_that_left_during_the_split_serves_both_halves,
+        a_restart_from_a_higher_position_of_another_history_sets_objects_aside,
+        a_copy_that_spans_a_restart_does_not_stand_for_older_copies,
     };
     return fixture_run("chain_restart_records", tests, ARRAY_COUNT(tests), snapshots_set_up);
 }

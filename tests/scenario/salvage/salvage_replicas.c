@@ -419,6 +419,16 @@ START_TEST(what_a_restart_has_lost_is_set_aside_before_and_after_its_node_does_s
 }
 END_TEST
 
+START_TEST(a_higher_position_of_another_history_hides_no_lost_object)
+{
+    aside_lose_objects();
+    aside_lose_objects_again();
+    settle();
+    ck_assert_str_eq(salvaged("12"),
+                     "aside:lost-a=a aside:lost-b=b aside:lost-large! kept=kept other=other");
+}
+END_TEST
+
 int main(void)
 {
     const TTest *tests[] = {
@@ -447,6 +457,7 @@ int main(void)
         deleted_snapshots_stay_away_and_a_lost_cut_is_reported,
         a_split_neither_doubles_nor_revives_objects,
         what_a_restart_has_lost_is_set_aside_before_and_after_its_node_does_so,
+        a_higher_position_of_another_history_hides_no_lost_object,
     };
     return fixture_run("salvage_replicas", tests, ARRAY_COUNT(tests), snapshots_set_up);
 }

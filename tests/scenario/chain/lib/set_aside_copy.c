@@ -4,6 +4,19 @@
 
 enum { SETTLE_US = 1000000 };
 
+/* Of the nodes 1 and 2. */
+static void restart_from_the_other(uint32_t member)
+{
+    uint32_t other = 3 - member;
+    world_crash(world, member, SIZE_MAX);
+    world_restart(world, other);
+    world_advance(world, SETTLE_US);
+    struct world_row *row = &world->rows[0];
+    row->restarts[row->restarts_count++] = (struct wire_restart){
+        .epoch = row->epoch + 1, .position = world_view(world, other, 0).applied};
+    reconfigure(other == 1 ? "1" : "2");
+}
+
 void aside_lose_objects(void)
 {
     world->tells_deaths = true;
@@ -18,14 +31,16 @@ void aside_lose_objects(void)
     world_run(world);
     expect(world_publish(world, 0, "lost-large", ASIDE_UPLOAD, 2, 5, 9), ERR_OK);
     world_advance(world, SETTLE_US);
+    restart_from_the_other(1);
+}
 
-    world_crash(world, 1, SIZE_MAX);
-    world_restart(world, 2);
+void aside_lose_objects_again(void)
+{
+    expect(world_put(world, 0, "other", "other"), ERR_OK);
     world_advance(world, SETTLE_US);
-    struct world_row *row = &world->rows[0];
-    row->restarts[row->restarts_count++] =
-        (struct wire_restart){.epoch = row->epoch + 1, .position = world_view(world, 2, 0).applied};
-    reconfigure("2");
+    restart_from_the_other(2);
+    world_advance(world, SETTLE_US);
+    restart_from_the_other(1);
 }
 
 struct wire_copy aside_return(void)

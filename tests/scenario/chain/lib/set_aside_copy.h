@@ -10,6 +10,9 @@ enum { ASIDE_OBJECTS = 3, ASIDE_UPLOAD = 50 };
 /* Node 1 alone stores "lost-a" and "lost-b", and "lost-large" with two chunks under ASIDE_UPLOAD.
  * Then it stops, and the chain is restarted from node 2. */
 void aside_lose_objects(void);
+/* Node 2 stores "other". Then the chain is restarted from node 1, and once more from node 2, whose
+ * position is now higher than the versions of the lost objects. */
+void aside_lose_objects_again(void);
 /* Node 1 returns and sets those objects aside. Returns its copy. */
 struct wire_copy aside_return(void);
 
