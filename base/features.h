@@ -155,6 +155,8 @@
 #define FEATURES_CURSOR_EPOCHS 10u
 /* A replica stores the time of its last write beside its checksum (R160). */
 #define FEATURES_WRITE_TIME 10u
+/* A transaction's record and its RESOLVE messages have the restart epochs of its chains (R160). */
+#define FEATURES_TXN_RESTARTS 10u
 /* A node stores the keys of lost ranges that it has found in its value log (D164). */
 #define FEATURES_LOGGED_NAMES 10u
 /* A CLOSE entry can name parts whose chunks stay (R163). */

@@ -94,6 +94,7 @@ enum wire_resolve_kind {
     F(U64, session, 0)                                                                             \
     F(U64, commit_seq, 0)                                                                          \
     F(U64, session_owner, 0)                                                                       \
-    F(ARRAY, weights, txn_weight, BOUND_TRANSACTION_KEYS)
+    F(ARRAY, weights, txn_weight, BOUND_TRANSACTION_KEYS)                                          \
+    F(U64, from_restart, 0) /* the epoch of the sending chain's newest restart (R160) */
 
 #endif

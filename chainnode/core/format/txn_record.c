@@ -7,11 +7,12 @@
 #include "wire/manifest.h"
 #include "wire/transaction.h"
 
-enum { FORMAT = 1, HEADER_BYTES = 70, PART_BYTES = 149, PARTICIPANT_BYTES = 8 };
+enum { FORMAT = 1, FORMAT_RESTARTS = 2 /* FEATURES_TXN_RESTARTS */, RESTART_BYTES = 8 };
+enum { HEADER_BYTES = 70, PART_BYTES = 149, PARTICIPANT_BYTES = 8 };
 enum { DIGEST_BYTES = 8 }; /* at the end, and only if there is one (FEATURES_REQUEST_DIGESTS) */
 
-_Static_assert(HEADER_BYTES + DIGEST_BYTES + BOUND_KEY_BYTES + WIRE_TXN_BYTES_MAX +
-                       (PART_BYTES + PARTICIPANT_BYTES) * BOUND_TRANSACTION_KEYS <=
+_Static_assert(HEADER_BYTES + RESTART_BYTES + DIGEST_BYTES + BOUND_KEY_BYTES + WIRE_TXN_BYTES_MAX +
+                       (PART_BYTES + PARTICIPANT_BYTES + RESTART_BYTES) * BOUND_TRANSACTION_KEYS <=
                    CN_TXN_RECORD_BYTES_MAX,
                "the largest request fits one record");
 
@@ -95,9 +96,10 @@ static void pass_slice(struct cursor *cursor, struct slice *field, size_t length
 
 static void pass_header(struct cursor *cursor, struct cn_txn_record *record)
 {
-    uint8_t format = FORMAT;
+    uint8_t format = record->stores_restarts ? FORMAT_RESTARTS : FORMAT;
     pass_u8(cursor, &format);
-    cursor->has_failed = cursor->has_failed || format != FORMAT;
+    record->stores_restarts = format == FORMAT_RESTARTS;
+    cursor->has_failed = cursor->has_failed || (format != FORMAT && format != FORMAT_RESTARTS);
     pass_bool(cursor, &record->is_commit);
     pass_u64(cursor, &record->name.home_bucket);
     pass_slice(cursor, &record->name.home_key, BOUND_KEY_BYTES);
@@ -108,6 +110,8 @@ static void pass_header(struct cursor *cursor, struct cn_txn_record *record)
     pass_id(cursor, &record->token);
     pass_u32(cursor, &record->parts_count);
     pass_u32(cursor, &record->participants_count);
+    if (record->stores_restarts)
+        pass_u64(cursor, &record->home_restart);
 }
 
 static void pass_value(struct cursor *cursor, struct cn_value *value)
@@ -150,6 +154,8 @@ static void pass_arrays(struct cursor *cursor, struct cn_txn_record *record)
     for (uint32_t i = 0; i < record->participants_count; i++) {
         pass_u32(cursor, &record->participants[i].chain);
         pass_u32(cursor, &record->participants[i].splits);
+        if (record->stores_restarts)
+            pass_u64(cursor, &record->participants[i].restart);
     }
     if (cursor->out != NULL ? record->digest != 0 : cursor->in.length > 0) {
         pass_u64(cursor, &record->digest);
@@ -162,6 +168,8 @@ struct buf *cn_txn_record_encode(const struct cn_txn_record *record)
     size_t length = HEADER_BYTES + record->name.home_key.length +
                     (size_t)record->participants_count * PARTICIPANT_BYTES +
                     (record->digest != 0 ? DIGEST_BYTES : 0);
+    if (record->stores_restarts)
+        length += (1 + (size_t)record->participants_count) * RESTART_BYTES;
     for (uint32_t i = 0; i < record->parts_count; i++) {
         const struct cn_txn_part *part = &record->parts[i];
         length += PART_BYTES + part->key.length + part->value.meta.length + part->payload.length;

@@ -73,15 +73,28 @@ static uint64_t restart_epoch_of(const struct cn_core *core, uint32_t id)
     return chain == NULL ? 0 : cn_restart_epoch(chain);
 }
 
-uint64_t cn_txn_restarts(const struct cn_core *core, const struct cn_txn_record *record)
+static uint64_t restart_epoch_of_home(const struct cn_core *core,
+                                      const struct cn_txn_record *record)
 {
     const struct cn_txn_name *name = &record->name;
-    if (!record->is_commit && core->chain_count > 0)
-        return restart_epoch_of(core, cn_txn_chain_of(core, name->home_bucket, name->home_key));
-    uint64_t sum = 0;
+    if (record->is_commit || core->chain_count == 0)
+        return 0;
+    return restart_epoch_of(core, cn_txn_chain_of(core, name->home_bucket, name->home_key));
+}
+
+void cn_txn_note_restarts(const struct cn_core *core, struct cn_txn_record *record)
+{
+    record->home_restart = restart_epoch_of_home(core, record);
     for (uint32_t i = 0; i < record->participants_count; i++)
-        sum += restart_epoch_of(core, record->participants[i].chain);
-    return sum;
+        record->participants[i].restart = restart_epoch_of(core, record->participants[i].chain);
+}
+
+bool cn_txn_has_newer_restart(const struct cn_core *core, const struct cn_txn_record *record)
+{
+    for (uint32_t i = 0; i < record->participants_count; i++)
+        if (restart_epoch_of(core, record->participants[i].chain) > record->participants[i].restart)
+            return true;
+    return restart_epoch_of_home(core, record) > record->home_restart;
 }
 
 struct cn_txn *cn_intents_add(struct cn_core *core, struct cn_chain *chain, struct slice key,
@@ -98,7 +111,8 @@ struct cn_txn *cn_intents_add(struct cn_core *core, struct cn_chain *chain, stru
     txn->origin = origin;
     txn->map_version = core->map_version;
     txn->since_us = core->now_us;
-    txn->restarts = cn_txn_restarts(core, &record);
+    if (!record.stores_restarts)
+        cn_txn_note_restarts(core, &txn->record);
     txn->outcome = record.is_commit ? CN_TXN_COMMITTED : CN_TXN_UNDECIDED;
     txn->due_us = record.is_commit ? 0 : core->now_us + (uint64_t)BOUND_INTENT_MS * 1000;
     link_intent(core, txn, cn_intent_hash_of_id(core, record.name.id), false);

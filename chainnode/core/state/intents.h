@@ -63,7 +63,10 @@ static inline uint64_t cn_arrival_lsn(const struct cn_chain *chain)
                ? chain->committed
                : chain->inherited;
 }
-/* A number that changes whenever one of the transaction's other chains is restarted (R160). */
-uint64_t cn_txn_restarts(const struct cn_core *core, const struct cn_txn_record *record);
+
+/* ---- restarts of a transaction's other chains, as the node's map shows them (R160) ---- */
+
+void cn_txn_note_restarts(const struct cn_core *core, struct cn_txn_record *record);
+bool cn_txn_has_newer_restart(const struct cn_core *core, const struct cn_txn_record *record);
 
 #endif

@@ -1,5 +1,6 @@
 #include "chainnode/core/transaction/notice.h"
 
+#include "base/features.h"
 #include "chainnode/core/integrity/donor.h"
 #include "chainnode/core/state/effects.h"
 #include "chainnode/core/state/keys.h"
@@ -42,6 +43,7 @@ void cn_notice_add(struct cn_core *core, const struct cn_chain *from, uint64_t l
         .chain = to_chain,
         .from_chain = from->id,
         .from_splits = from->row.splits,
+        .from_restart = core->features >= FEATURES_TXN_RESTARTS ? cn_restart_epoch(from) : 0,
         .id = name->id,
         .home_bucket = name->home_bucket,
         .home_key = slice_of(notice->home_key, name->home_key.length),

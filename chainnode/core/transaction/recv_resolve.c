@@ -72,19 +72,16 @@ static struct cn_participant *participant_of(const struct cn_txn_record *record,
     return NULL;
 }
 
-static void add_participant(const struct cn_core *core, struct cn_txn *txn, uint64_t chain,
-                            uint32_t splits)
+static void add_participant(struct cn_txn *txn, uint64_t chain, uint32_t splits, uint64_t restart)
 {
     struct cn_txn_record *record = &txn->record;
     if (chain >= BOUND_CHAINS || participant_of(record, (uint32_t)chain) != NULL)
         return;
-    txn->restarts -= cn_txn_restarts(core, record); /* a further chain is no restart */
     record->participants =
         mem_realloc(record->participants,
                     (record->participants_count + (size_t)1) * sizeof *record->participants);
     record->participants[record->participants_count++] =
-        (struct cn_participant){.chain = (uint32_t)chain, .splits = splits};
-    txn->restarts += cn_txn_restarts(core, record);
+        (struct cn_participant){.chain = (uint32_t)chain, .splits = splits, .restart = restart};
     txn->due_us = 0;
 }
 
@@ -97,21 +94,24 @@ static void note_done(const struct cn_core *core, struct cn_txn *txn,
     if (participant == NULL || participant->is_done || txn->record.parts_count > 0)
         return;
     participant->is_done = true;
+    const uint64_t restart = participant->restart; /* children inherit it (R62) */
+    txn->is_told_restart = txn->is_told_restart || message->from_restart > restart;
     for (uint32_t splits = participant->splits;
          splits < message->from_splits && !PLANTED(R83_CHILD_FORGOTTEN); splits++)
-        add_participant(core, txn,
-                        message->from_chain + ((uint64_t)cn_chains_founded(core) << splits),
-                        splits + 1);
+        add_participant(txn, message->from_chain + ((uint64_t)cn_chains_founded(core) << splits),
+                        splits + 1, restart);
 }
 
 /* ---- at a participant ---- */
 
 static void take_outcome(struct cn_core *core, struct cn_chain *chain,
-                         const struct cn_txn_name *name, enum cn_txn_outcome outcome, uint32_t home)
+                         const struct cn_txn_name *name, enum cn_txn_outcome outcome,
+                         const struct wire_resolve *message)
 {
     struct cn_txn *txn = find(core, chain, name, false);
     if (txn != NULL && txn->outcome == CN_TXN_UNDECIDED) {
         txn->outcome = outcome;
+        txn->is_told_restart = message->from_restart > txn->record.home_restart;
         txn->due_us = 0;
     }
     if (txn != NULL || outcome != CN_TXN_COMMITTED || !cn_txn_may_order(core, chain))
@@ -120,7 +120,7 @@ static void take_outcome(struct cn_core *core, struct cn_chain *chain,
      */
     struct cn_admission note = {.update.kind = WIRE_ENTRY_NOTE};
     cn_admit(core, chain, &note);
-    cn_notice_add(core, chain, chain->applied.lsn, WIRE_RESOLVE_DONE, name, home);
+    cn_notice_add(core, chain, chain->applied.lsn, WIRE_RESOLVE_DONE, name, message->from_chain);
 }
 
 void cn_recv_resolve(struct cn_core *core, const struct wire_resolve *message)
@@ -140,10 +140,10 @@ void cn_recv_resolve(struct cn_core *core, const struct wire_resolve *message)
         answer(core, chain, &name, message->from_chain);
         break;
     case WIRE_RESOLVE_COMMITTED:
-        take_outcome(core, chain, &name, CN_TXN_COMMITTED, message->from_chain);
+        take_outcome(core, chain, &name, CN_TXN_COMMITTED, message);
         break;
     case WIRE_RESOLVE_ABORTED:
-        take_outcome(core, chain, &name, CN_TXN_ABORTED, message->from_chain);
+        take_outcome(core, chain, &name, CN_TXN_ABORTED, message);
         break;
     case WIRE_RESOLVE_AWAITED:
         cn_intents_await(core, chain);

@@ -194,6 +194,7 @@ static void begin_record(struct request *request)
                  .session_owner = txn->session_owner},
         .is_commit = is_home,
         .begun_ms = txn->begun_ms,
+        .stores_restarts = request->core->features >= FEATURES_TXN_RESTARTS,
         .parts = cn_arena_alloc(request->core, txn->parts_count * sizeof *request->record.parts),
     };
     if (is_home) {
@@ -202,6 +203,7 @@ static void begin_record(struct request *request)
             request->record.digest = txn->digest;
         list_participants(request);
     }
+    cn_txn_note_restarts(request->core, &request->record);
 }
 
 /* The token of a committed transaction is in its record until that is resolved. */

@@ -32,8 +32,8 @@ void cn_torn_report(struct cn_core *core, const struct cn_txn *txn)
     const struct cn_txn_record *record = &txn->record;
     bool is_whole =
         record->is_commit ? record->participants_count == 0 : txn->outcome == CN_TXN_COMMITTED;
-    bool has_lost_others =
-        cn_txn_restarts(core, record) != txn->restarts && !PLANTED(R160_TORN_IN_SILENCE);
+    bool has_lost_others = (txn->is_told_restart || cn_txn_has_newer_restart(core, record)) &&
+                           !PLANTED(R160_TORN_IN_SILENCE);
     if (is_whole || !(has_lost_others || cn_is_restarted_since(txn->chain, txn->origin)))
         return;
     for (uint32_t i = 0; i < record->parts_count; i++)

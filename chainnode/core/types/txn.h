@@ -40,7 +40,8 @@ struct cn_txn_part {
 struct cn_participant {
     uint32_t chain;
     uint32_t splits;
-    bool is_done; /* it has resolved; known only to the head, and not stored */
+    uint64_t restart; /* the epoch of its newest restart when the record was made (R160) */
+    bool is_done;     /* it has resolved; known only to the head, and not stored */
 };
 
 /* What a chain stores of a transaction. The id is the record's key. */
@@ -50,6 +51,8 @@ struct cn_txn_record {
     uint64_t begun_ms;  /* the transaction's age (R82) */
     struct id128 token; /* the idempotency key, which is remembered when the parts are resolved */
     uint64_t digest;    /* of the request, remembered with the token; 0: none (R86) */
+    uint64_t home_restart; /* in a participant's record: like `restart` of a participant */
+    bool stores_restarts;  /* if not, they are those of the time when this node got the record */
     struct cn_txn_part *parts;
     uint32_t parts_count;
     struct cn_participant *participants;
@@ -77,14 +80,14 @@ struct cn_txn {
     uint64_t ended_lsn;   /* of the entry that replaces or deletes it; 0: it is *open* */
     uint64_t map_version; /* the node's, when it got the record */
     uint64_t since_us;    /* when it got the record */
-    uint64_t restarts; /* then, the sum of the newest restart epochs of its other chains (R160) */
 
     /* Only a head uses these. */
     enum cn_txn_outcome outcome;
-    bool is_awaited;   /* some request waits for it, so it is resolved without delay */
-    bool is_untouched; /* this head has ordered the record, and none of its writes yet */
-    uint64_t due_us;   /* of the next message about it, or the next try to resolve it */
-    uint64_t pause_us; /* between repetitions; 0: nothing was sent yet */
+    bool is_awaited;      /* some request waits for it, so it is resolved without delay */
+    bool is_untouched;    /* this head has ordered the record, and none of its writes yet */
+    bool is_told_restart; /* another of its chains has reported a newer restart (R160) */
+    uint64_t due_us;      /* of the next message about it, or the next try to resolve it */
+    uint64_t pause_us;    /* between repetitions; 0: nothing was sent yet */
 
     uint32_t intents_count;
     struct cn_intent intents[];
