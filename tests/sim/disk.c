@@ -3,6 +3,7 @@
  * base/kv.h allows. */
 #include "base/buf.h"
 #include "base/contract.h"
+#include "tests/sim/check/check_torn.h"
 #include "tests/sim/deletion/deletions.h"
 #include "tests/sim/sim.h"
 
@@ -196,8 +197,10 @@ struct kv_memory *disk_preview(const struct sim_disk *disk)
 
 void disk_write(struct sim_disk *disk, uint64_t token, struct kv_batch *batch, bool sync)
 {
-    if (disk->process->kind == SIM_NODE)
+    if (disk->process->kind == SIM_NODE) {
         deletions_judge(disk->process, batch);
+        torn_judge(disk->process, batch);
+    }
     struct disk_write *write = mem_calloc(1, sizeof *write);
     write->token = token;
     write->batch = batch;

@@ -13,6 +13,7 @@
 #include "chainnode/core/cn_core.h"
 #include "config_master/core/state/cm_state.h"
 #include "tests/lib/kv_tree.h"
+#include "tests/sim/check/check_torn.h"
 #include "tests/sim/coding/coding.h"
 #include "tests/sim/deletion/deletions.h"
 #include "tests/sim/event/events.h"
@@ -289,6 +290,7 @@ static struct outcome run_world(const struct sim_options *options)
     workload_free(workload);
     events_release(&coverage);
     restarts_release();
+    torn_release();
     outcome.deletions = deletions_release(&deletions);
     judged.worlds += outcome.operations_judged > 0;
     judged.restarted += outcome.restarts > 0;

@@ -12,6 +12,7 @@
 #include "chainnode/core/integrity/verify.h"
 #include "chainnode/core/read/chunk_answer.h"
 #include "chainnode/core/read/fragment_answer.h"
+#include "tests/sim/check/check_torn.h"
 #include "tests/sim/coding/coding.h"
 #include "tests/sim/deletion/losses.h"
 #include "tests/sim/event/events.h"
@@ -409,6 +410,7 @@ static void node_start(struct sim_process *process)
         .scan_work = world->options.seed % 3 == 0 ? 0 : 20, /* so that scans take several slices */
         .has_met_corruption = node->has_met_corruption,
         .trace = process->trace,
+        .alarm = {.emit = torn_note_alarm},
         .on_resync = {.call = ledger_resync, .context = world},
     };
     node->has_met_corruption = false;
