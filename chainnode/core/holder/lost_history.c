@@ -10,7 +10,6 @@
 #include "chainnode/core/state/effects.h"
 #include "chainnode/core/state/keys.h"
 #include "chainnode/core/state/state.h"
-#include "placement/placement.h"
 
 enum { ATTEMPTS_PER_STEP = 256, STEP_PAUSE_US = 10000 };
 
@@ -19,27 +18,15 @@ enum { ATTEMPTS_PER_STEP = 256, STEP_PAUSE_US = 10000 };
 
 /* ---- the search ---- */
 
-static bool is_inherited(const struct cn_core *core, const struct cn_chain *chain, uint64_t epoch)
-{
-    uint32_t founded = cn_chains_founded(core);
-    const struct cn_chain *parent = founded == 0 || chain->id < founded
-                                        ? NULL
-                                        : cn_chain_get(core, pl_split_parent(founded, chain->id));
-    for (uint32_t i = 0; parent != NULL && i < parent->row.restarts_count; i++)
-        if (parent->row.restarts[i].epoch == epoch)
-            return true;
-    return false;
-}
-
-/* It changes with each restart, but not with a split. 0: there was no restart. */
+/* It changes with each restart. It also changes when a restarted chain is split: a child's own
+ * restart can have the same epoch and position as one of its parent. 0: there was no restart. */
 static uint64_t digest_restarts(const struct cn_core *core)
 {
     uint64_t digest = 0;
     size_t cursor = 0;
     for (const struct cn_chain *chain; (chain = map_next(&core->chains, &cursor, NULL)) != NULL;) {
-        uint32_t count = chain->row.restarts_count;
-        uint64_t epoch = count == 0 ? 0 : chain->row.restarts[count - 1].epoch;
-        if (epoch != 0 && !is_inherited(core, chain, epoch))
+        uint64_t epoch = cn_restart_epoch(chain);
+        if (epoch != 0)
             digest += hash_bytes(slice_of(&epoch, sizeof epoch), chain->id);
     }
     return digest;

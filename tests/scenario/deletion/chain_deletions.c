@@ -264,6 +264,31 @@ START_TEST(an_order_does_not_cover_a_later_restart)
 }
 END_TEST
 
+/* The halves of a split count their epochs from the same number. */
+START_TEST(a_child_that_is_restarted_in_the_same_epoch_as_its_parent_reports_its_lost_history)
+{
+    ck_assert(world_split_now(world));
+    char key[] = "a";
+    while (world_chain_of(world, key) != 1)
+        key[0]++;
+    for (uint32_t chain = 0; chain < 2; chain++)
+        world_row_push(world, chain, "1", 0);
+    put_object(key, 2, 2);
+    world_advance(world, 4 * SECOND_US);
+    ck_assert_uint_eq(count_fragments(), 6);
+    world_crash(world, 1, SIZE_MAX);
+    ck_assert_uint_eq(world->rows[0].epoch, world->rows[1].epoch);
+    for (uint32_t chain = 0; chain < 2; chain++) {
+        struct world_row *row = &world->rows[chain];
+        row->restarts[row->restarts_count++] =
+            (struct wire_restart){row->epoch + 1, world_view(world, 2, chain).applied};
+        world_row_push(world, chain, "2", 0);
+        push_and_wait(4);
+    }
+    ck_assert_uint_gt(lost_bytes[4], 0);
+}
+END_TEST
+
 int main(void)
 {
     const TTest *tests[] = {
@@ -277,6 +302,7 @@ int main(void)
         a_lost_history_goes_on_an_order_once_no_copy_needs_it,
         a_set_aside_copy_goes_only_on_the_order_of_the_masters,
         an_order_does_not_cover_a_later_restart,
+        a_child_that_is_restarted_in_the_same_epoch_as_its_parent_reports_its_lost_history,
     };
     return fixture_run("chain_deletions", tests, ARRAY_COUNT(tests), set_up);
 }
