@@ -245,7 +245,7 @@ static bool offer_set_aside(struct walk *walk, uint64_t bucket, struct slice nam
     object.record_key = key;
     object.id = made_of(&object.state);
     if ((object.state.kind & CN_VERSION_SHOWN) == 0 &&
-        origin_compare(object.state.version, walk->lost_after) > 0 &&
+        cn_is_beyond(object.state.version, walk->lost_after) &&
         origin_compare(object.state.version, walk->lost_before) < 0 && !is_in_chain(walk, &object))
         emit(walk, &object, SALVAGE_SET_ASIDE, NULL);
     cn_object_state_release(&object.state);

@@ -51,8 +51,10 @@ struct cn_snapshot_losses cn_snapshot_losses_of(const struct cn_chain *chain)
     struct cn_snapshot_losses losses = {.chain = chain->id};
     for (uint32_t i = 0; i < chain->row.restarts_count; i++) {
         const struct wire_restart *restart = &chain->row.restarts[i];
-        if (origin_is_none(restart->position) &&
-            !cn_losses_explain_restart(chain, restart->epoch) && !PLANTED(R90_RESTART_IGNORED))
+        /* A loss record explains one restart, not the older ones that were merged into it. */
+        bool may_be_merged = i == 0 && chain->row.restarts_count == BOUND_RESTARTS;
+        bool is_explained = !may_be_merged && cn_losses_explain_restart(chain, restart->epoch);
+        if (origin_is_none(restart->position) && !is_explained && !PLANTED(R90_RESTART_IGNORED))
             add_everything(&losses, (struct origin){restart->epoch, 0});
     }
     if (cn_losses_are_unbounded(chain))

@@ -18,12 +18,14 @@
 #include "placement/placement.h"
 
 /* Such a copy lacks what that restart lost, so `recover` must not take it for a newer state of the
- * copies with lower positions. */
+ * copies with lower positions. A merged restart stands for others in any earlier epoch. */
 static bool spans_restart(const struct cn_chain *chain, struct origin from)
 {
     for (uint32_t i = 0; i < chain->row.restarts_count; i++) {
         uint64_t epoch = chain->row.restarts[i].epoch;
-        if (from.epoch < epoch && epoch <= chain->settled.epoch)
+        bool may_be_merged = i == 0 && chain->row.restarts_count == BOUND_RESTARTS;
+        uint64_t earliest = may_be_merged ? from.epoch + 1 : epoch;
+        if (from.epoch < epoch && earliest <= chain->settled.epoch)
             return true;
     }
     return false;
@@ -51,7 +53,7 @@ struct cn_set_aside *cn_set_aside_begin(struct cn_core *core, const struct cn_ch
 static bool may_be_lost(const struct cn_core *core, const struct wire_copy *copy, uint64_t bucket,
                         const struct cn_object_row *row)
 {
-    return origin_compare(row->version, copy->restart.position) > 0 ||
+    return cn_is_beyond(row->version, copy->restart.position) ||
            ((row->chunk_count > 0 || row->part_count > 0) &&
             cn_coding_policy(core, bucket).version != 0 &&
             cn_has_decoded_since(&core->kv, copy->chain, copy->restart.position));

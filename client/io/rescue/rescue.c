@@ -147,7 +147,8 @@ static enum catena_status is_wanted(const struct walk *walk, const struct wire_l
     if (walk->options.is_superseded && !has_lock)
         return CATENA_OK;
     enum catena_status status = look_at_original(walk, object, &presence);
-    bool was_kept = origin_compare(object->made, origin_of(walk->copy->restart_position)) <= 0;
+    struct catena_version kept = walk->copy->restart_position;
+    bool was_kept = object->made.epoch <= kept.epoch && object->made.lsn <= kept.lsn; /* R62 */
     *ret_wanted = presence == OTHER_META || presence == UNREADABLE ||
                   (presence == ABSENT && (has_lock || !was_kept));
     return status;

@@ -3,6 +3,7 @@
 #include "chainnode/core/format/disk_chains.h"
 #include "chainnode/core/format/rows_codec.h"
 #include "chainnode/core/format/rows_multi.h"
+#include "chainnode/core/replica/lineage.h"
 #include "chainnode/core/replica/set_aside_table.h"
 #include "tests/lib/chunk_census.h"
 #include "tests/scenario/chain/lib/chain_assert.h"
@@ -14,6 +15,7 @@ enum { KEPT = 40, LOST = 300, LARGE = 2, SETTLE_US = 1000000 };
 
 static struct world *world;
 static uint64_t last_upload;
+static unsigned padding; /* entries without an object, after the KEPT ones */
 
 static const char *name_of(const char *kind, unsigned i)
 {
@@ -71,6 +73,11 @@ static void begin(void)
     world_row_push(world, 0, "123", 0);
     world_advance(world, 200000);
     put_all("kept", KEPT);
+    for (; padding > 0; padding--) {
+        world_delete(world, 0, "absent");
+        if (padding % 64 == 1)
+            world_run(world);
+    }
     world_crash(world, 3, SIZE_MAX);
     world_row_push(world, 0, "12", 0);
     world_advance(world, 200000);
@@ -370,6 +377,7 @@ END_TEST
 
 START_TEST(a_second_restart_can_use_the_better_copy_and_sets_the_other_history_aside)
 {
+    padding = CN_UNCOMMITTED_MAX;
     with_lost_objects();
     put_all("later", 5);
     world_crash(world, 3, SIZE_MAX);

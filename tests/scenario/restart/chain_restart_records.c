@@ -342,12 +342,13 @@ START_TEST(a_restart_from_a_higher_position_of_another_history_sets_objects_asid
 END_TEST
 
 /* Otherwise `recover` would skip the objects of node 1 once it has recovered those of node 2. */
-START_TEST(a_copy_that_spans_a_restart_does_not_stand_for_older_copies)
+static void assert_spanning_copy_is_incomplete(unsigned later_restarts)
 {
     aside_lose_objects();
     expect(world_put(world, 0, "other", "other"), ERR_OK);
     world_advance(world, SETTLE_US);
-    restart_from(0, 3);
+    for (unsigned i = 0; i < later_restarts; i++)
+        restart_from(0, 3);
     for (uint32_t node = 1; node <= 2; node++) {
         world_restart(world, node);
         world_advance(world, SETTLE_US);
@@ -357,8 +358,20 @@ START_TEST(a_copy_that_spans_a_restart_does_not_stand_for_older_copies)
         world_client(world, node, 1, &list);
         const struct wire_rescued *reply = &world_reply(world, list.u.rescue.request)->u.rescued;
         ck_assert_uint_eq(reply->copies_count, 1);
-        ck_assert_uint_eq(reply->copies[0].flags, node == 2 ? WIRE_COPY_INCOMPLETE : 0);
+        if (node == 2 || later_restarts == 1)
+            ck_assert_uint_eq(reply->copies[0].flags, node == 2 ? WIRE_COPY_INCOMPLETE : 0);
     }
+}
+
+START_TEST(a_copy_that_spans_a_restart_does_not_stand_for_older_copies)
+{
+    assert_spanning_copy_is_incomplete(1);
+}
+END_TEST
+
+START_TEST(a_copy_that_spans_a_merged_restart_does_not_stand_for_older_copies)
+{
+    assert_spanning_copy_is_incomplete(BOUND_RESTARTS);
 }
 END_TEST
 
@@ -381,6 +394,7 @@ int main(void)
         a_restart_from_a_replica_that_left_during_the_split_serves_both_halves,
         a_restart_from_a_higher_position_of_another_history_sets_objects_aside,
         a_copy_that_spans_a_restart_does_not_stand_for_older_copies,
+        a_copy_that_spans_a_merged_restart_does_not_stand_for_older_copies,
     };
     return fixture_run("chain_restart_records", tests, ARRAY_COUNT(tests), snapshots_set_up);
 }

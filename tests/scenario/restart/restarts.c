@@ -12,6 +12,11 @@ void order_restart(uint32_t chain, uint32_t node)
     struct wire_restart restart = {.epoch = row->epoch + 1};
     if ((world->nodes[node].flags[chain] & WIRE_REPORT_HOLDS) != 0)
         restart.position = world_view(world, node, chain).applied;
+    if (row->restarts_count == BOUND_RESTARTS) { /* as the masters do */
+        if (origin_compare(row->restarts[0].position, row->restarts[1].position) < 0)
+            row->restarts[1].position = row->restarts[0].position;
+        memmove(row->restarts, row->restarts + 1, --row->restarts_count * sizeof restart);
+    }
     row->restarts[row->restarts_count++] = restart;
     row->frozen = false;
     world_row(world, chain, &node, 1, 0);
