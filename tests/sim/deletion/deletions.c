@@ -11,6 +11,7 @@
 #include "chainnode/core/types/spaces.h"
 #include "tests/sim/check/restarts.h"
 #include "tests/sim/coding/stripes.h"
+#include "tests/sim/deletion/histories.h"
 #include "tests/sim/deletion/losses.h"
 #include "tests/sim/deletion/margin.h"
 
@@ -33,6 +34,7 @@ void deletions_init(struct world *world)
 {
     orders_init(world);
     losses_init(world);
+    histories_init();
 }
 
 uint64_t deletions_release(struct deletion_counts *sum)
@@ -44,6 +46,7 @@ uint64_t deletions_release(struct deletion_counts *sum)
     }
     sum->referenced += all.counts.referenced;
     memset(&all, 0, sizeof all);
+    histories_release();
     losses_release();
     orders_release();
     return count;
@@ -155,10 +158,16 @@ static void judge_set_aside(const struct trial *trial, const struct row *row)
     all.counts.judged[DELETION_SET_ASIDE_COPY]++;
 }
 
-/* R62: before a replica that has missed a restart is overwritten or deleted, it has to be empty of
- * the objects that the restart has lost. */
+/* Also if it was never committed: the replica cannot know that. */
+static bool is_ahead_of(const struct restart *restart, struct origin version)
+{
+    return version.epoch < restart->epoch && origin_compare(version, restart->position) > 0;
+}
+
+/* R62: before a replica that has missed restarts is overwritten or deleted, it has to be empty of
+ * the objects that the chain lacks after the latest one. */
 static void search_lost_history(const struct sim_process *node, uint32_t chain,
-                                const struct restart *restart)
+                                const struct restart *own, const struct restart *latest)
 {
     struct kv_memory *disk = disk_preview(sim_node_disk(node));
     struct kv kv = kv_memory_interface(disk);
@@ -171,8 +180,9 @@ static void search_lost_history(const struct sim_process *node, uint32_t chain,
         struct cn_object_row object;
         if (cn_object_key_decode(records.key, &name) &&
             cn_space_of(name.bucket) == CN_SPACE_OBJECTS &&
-            cn_object_row_decode(records.value, &object) && object.version.epoch < restart->epoch &&
-            origin_compare(object.version, restart->position) > 0 &&
+            cn_object_row_decode(records.value, &object) &&
+            (is_ahead_of(latest, object.version) ||
+             histories_have_lost(chain, object.version, own, latest)) &&
             orders_has_record(chain, name.bucket, name.name))
             fail(node, &(struct row){CN_FAMILY_OBJECTS, records.key, records.value},
                  "which a restart has lost, instead of setting it aside");
@@ -185,11 +195,14 @@ static void search_lost_history(const struct sim_process *node, uint32_t chain,
 static void expect_no_lost_history(const struct sim_process *node, uint32_t chain,
                                    uint64_t since_us)
 {
-    const struct restart *latest = NULL;
-    uint32_t cursor = 0;
-    for (const struct restart *restart; (restart = restarts_next_of_chain(chain, &cursor)) != NULL;)
-        latest = restart->until_us < since_us ? restart : latest;
     uint64_t *searched = &all.searched[node->id][chain];
+    const struct restart *latest = NULL;
+    const struct restart *own = NULL;
+    uint32_t cursor = 0;
+    for (const struct restart *each; (each = restarts_next_of_chain(chain, &cursor)) != NULL;) {
+        latest = each->until_us < since_us ? each : latest;
+        own = each->epoch <= *searched || (each->nodes >> node->id & 1U) != 0 ? each : own;
+    }
     if (latest == NULL || *searched >= latest->epoch)
         return;
     *searched = latest->epoch;
@@ -197,7 +210,7 @@ static void expect_no_lost_history(const struct sim_process *node, uint32_t chai
         if (orders_chain(heir) == NULL && orders_is_ancestor(chain, heir))
             all.searched[node->id][heir] = latest->epoch; /* a later split makes it from this one */
     if (latest->is_remembered && (latest->nodes >> node->id & 1U) == 0)
-        search_lost_history(node, chain, latest);
+        search_lost_history(node, chain, own, latest);
 }
 
 static void watch_roles(const struct sim_process *node)
@@ -382,6 +395,7 @@ void deletions_judge(const struct sim_process *node, const struct kv_batch *batc
 {
     orders_observe_batch(node, batch);
     losses_observe_batch(node, batch);
+    histories_observe_batch(node, batch);
     if (restarts_count() > 0)
         watch_roles(node);
     size_t first = 0;

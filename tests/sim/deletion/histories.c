@@ -1,0 +1,177 @@
+#include "tests/sim/deletion/histories.h"
+
+#include "base/buf.h"
+#include "base/bytes.h"
+#include "base/hash.h"
+#include "chainnode/core/cn_core.h"
+#include "chainnode/core/format/rows_codec.h"
+#include "chainnode/core/state/rows_log.h"
+#include "tests/sim/deletion/orders.h"
+
+/* The entries of one epoch. They have one head, so they do not branch. */
+struct branch {
+    struct origin previous; /* of the first one */
+    uint64_t committed;     /* the highest lsn that a replica has committed */
+};
+
+/* Both by chain and epoch. */
+static struct {
+    struct map branches;
+    struct map starts; /* struct origin: where the first replica after that restart stood */
+} all;
+
+void histories_init(void)
+{
+    map_init(&all.branches);
+    map_init(&all.starts);
+}
+
+static void free_all(struct map *map)
+{
+    size_t cursor = 0;
+    for (void *value; (value = map_next(map, &cursor, NULL)) != NULL;)
+        mem_free(value);
+    map_release(map);
+}
+
+void histories_release(void)
+{
+    free_all(&all.branches);
+    free_all(&all.starts);
+}
+
+static uint64_t key_of(uint32_t chain, uint64_t epoch)
+{
+    return hash_bytes(slice_of(&epoch, sizeof epoch), chain);
+}
+
+/* A child has the entries of its ancestors. NULL: no entry of that epoch was written. */
+static struct branch *branch_of(uint32_t chain, uint64_t epoch)
+{
+    for (uint32_t older = chain + 1; older-- > 0;) {
+        struct branch *branch = map_get(&all.branches, key_of(older, epoch));
+        if (branch != NULL && orders_is_ancestor(older, chain))
+            return branch;
+    }
+    return NULL;
+}
+
+/* ---- observing ---- */
+
+static void observe_entry(const struct kv_op *put)
+{
+    struct buf *value = kv_memory_value_of(put);
+    struct cn_pending_row row;
+    if (cn_pending_row_decode(put->key, buf_slice(value), &row) &&
+        row.update.previous.epoch < row.update.origin.epoch) {
+        uint64_t key = key_of(row.update.chain, row.update.origin.epoch);
+        if (map_get(&all.branches, key) == NULL) {
+            struct branch *branch = mem_alloc(sizeof *branch);
+            *branch = (struct branch){.previous = row.update.previous};
+            (void)map_put(&all.branches, key, branch);
+        }
+    }
+    buf_unref(value);
+}
+
+static void note_committed(uint32_t chain, struct origin last)
+{
+    struct branch *branch;
+    while ((branch = branch_of(chain, last.epoch)) != NULL && branch->committed < last.lsn) {
+        branch->committed = last.lsn;
+        last = branch->previous;
+    }
+}
+
+/* That need not be the position in the order: the old replicas may go on instead (R28). */
+static void note_start(uint32_t chain, const struct cn_chain_view *view)
+{
+    const struct restart *latest = NULL;
+    uint32_t cursor = 0;
+    for (const struct restart *restart; (restart = restarts_next_of_chain(chain, &cursor)) != NULL;)
+        latest = restart->epoch <= view->epoch ? restart : latest;
+    if (latest == NULL || map_get(&all.starts, key_of(latest->chain, latest->epoch)) != NULL)
+        return;
+    struct origin *start = mem_alloc(sizeof *start);
+    *start = view->applied;
+    (void)map_put(&all.starts, key_of(latest->chain, latest->epoch), start);
+}
+
+/* Only a member counts: a stale replica also applies entries that were never committed. */
+static void observe_state(const struct sim_process *node, const struct kv_op *put)
+{
+    if (put->key.length < sizeof(uint32_t))
+        return;
+    uint32_t chain = bytes_get_u32(put->key.data + put->key.length - sizeof chain);
+    struct cn_key key = cn_key_state(chain);
+    struct cn_state_row state;
+    struct cn_chain_view view;
+    if (!slice_equal(put->key, cn_key_slice(&key)) || !cn_state_row_decode(put->value, &state) ||
+        !cn_core_view(sim_node_core(node), chain, &view) || view.role == CN_ROLE_NONE ||
+        view.role == CN_ROLE_JOINER)
+        return;
+    note_committed(chain, state.committed);
+    note_start(chain, &view);
+}
+
+void histories_observe_batch(const struct sim_process *node, const struct kv_batch *batch)
+{
+    for (size_t i = 0; i < batch->count; i++) {
+        const struct kv_op *op = &batch->ops[i];
+        if (op->kind == KV_OP_PUT && op->family == CN_FAMILY_PENDING)
+            observe_entry(op);
+        else if (op->kind == KV_OP_PUT && op->family == CN_FAMILY_META)
+            observe_state(node, op);
+    }
+}
+
+/* ---- questions ---- */
+
+/* The last entry before `epoch` of the history with which the restart began. */
+static struct origin last_before(uint32_t chain, const struct restart *restart, uint64_t epoch)
+{
+    const struct origin *start = map_get(&all.starts, key_of(restart->chain, restart->epoch));
+    struct origin last = start != NULL ? *start : restart->position;
+    while (last.epoch >= epoch) {
+        const struct branch *branch = branch_of(chain, last.epoch);
+        last = branch != NULL ? branch->previous : (struct origin){0};
+    }
+    return last;
+}
+
+/* Whether `later` goes on from `restart`. The next restart after that one has `next_epoch`. */
+static bool descends_from(uint32_t chain, const struct restart *later,
+                          const struct restart *restart, uint64_t next_epoch)
+{
+    return later == restart || (later != NULL && later->epoch > restart->epoch &&
+                                last_before(chain, later, next_epoch).epoch >= restart->epoch);
+}
+
+bool histories_have_lost(uint32_t chain, struct origin version, const struct restart *own,
+                         const struct restart *latest)
+{
+    const struct branch *branch = branch_of(chain, version.epoch);
+    if (branch == NULL || branch->committed < version.lsn || version.epoch >= latest->epoch)
+        return false;
+    /* The position of an incomplete replica says nothing about its records. */
+    bool is_from_incomplete = false;
+    bool has_missed_incomplete = false;
+    uint32_t cursor = 0;
+    const struct restart *next = restarts_next_of_chain(chain, &cursor);
+    for (const struct restart *restart; (restart = next) != NULL && restart <= latest;) {
+        next = restarts_next_of_chain(chain, &cursor);
+        uint64_t next_epoch = next != NULL ? next->epoch : UINT64_MAX;
+        if (restart->epoch <= version.epoch)
+            continue;
+        if (!restart->is_remembered)
+            return false;
+        if (origin_is_none(restart->position) &&
+            descends_from(chain, latest, restart, next_epoch)) {
+            is_from_incomplete = true;
+            has_missed_incomplete |= !descends_from(chain, own, restart, next_epoch);
+        }
+    }
+    if (is_from_incomplete)
+        return has_missed_incomplete;
+    return origin_compare(version, last_before(chain, latest, version.epoch + 1)) > 0;
+}
