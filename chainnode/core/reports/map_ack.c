@@ -4,6 +4,7 @@
 #include "chainnode/core/format/rows_version.h"
 #include "chainnode/core/integrity/counts.h"
 #include "chainnode/core/replica/rotten.h"
+#include "chainnode/core/replica/structs.h"
 #include "chainnode/core/state/effects.h"
 #include "chainnode/core/state/entry.h"
 #include "chainnode/core/state/intents.h"
@@ -106,8 +107,21 @@ static bool awaits_checks(const struct cn_core *core)
     return false;
 }
 
+/* R148: the same heartbeat has to count the stale replicas that are ahead of the map's restarts. */
+static bool awaits_rescue_look(const struct cn_core *core)
+{
+    size_t cursor = 0;
+    const struct cn_chain *chain;
+    while (CN_RESCUE(core)->is_look_due && (chain = map_next(&core->chains, &cursor, NULL)) != NULL)
+        if (chain->row.restarts_count > 0)
+            return true;
+    return false;
+}
+
 static bool is_held_back(const struct cn_core *core)
 {
+    if (awaits_rescue_look(core))
+        return true;
     if (core->buckets_deleting > 0 && awaits_checks(core) && !PLANTED(R184_CHECK_NOT_AWAITED))
         return true;
     LIST_FOREACH (node, &core->active) {

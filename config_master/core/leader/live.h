@@ -144,6 +144,7 @@ struct cm_live {
     uint64_t profile_due_us;         /* it is not proposed again before */
     uint32_t auto_weight;            /* as of the latest cm_topology_weigh(); 0: it has none */
     struct wire_set_aside set_aside; /* as the node said last (R62) */
+    uint64_t set_aside_version;      /* of the map under which it said so */
     uint64_t rescued_version; /* of the last map under which it had nothing to recover (R100) */
     uint64_t obeyed_version;  /* it needs no deletion record up to this version (R150) */
     uint64_t obeyed_map;      /* the map under which it said so */

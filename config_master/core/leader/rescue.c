@@ -66,6 +66,7 @@ void cm_rescue_told(struct cm_core *core, struct cm_live *live, const struct wir
     if (live->set_aside.flags != beat->set_aside.flags)
         cm_replan_all(core);
     live->set_aside = beat->set_aside;
+    live->set_aside_version = beat->map_version;
     if (beat->coding_count > 0 && beat->coding->is_rescued)
         live->rescued_version = beat->coding->map_version;
     if (!live->is_reported)

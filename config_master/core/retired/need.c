@@ -208,6 +208,16 @@ static void count_group(const struct cm_core *core, const struct cm_node *node, 
     count(blocker, WIRE_RETIRED_SLOT, id, state.need);
 }
 
+/* Only the node can tell whether it has objects that a restart lost, and only under a map with that
+ * restart. */
+static enum cm_need need_of_lost_objects(const struct cm_state *state, const struct cm_live *live)
+{
+    if (live != NULL && (live->set_aside.waiting > 0 || live->set_aside.undecided > 0))
+        return CM_NEED_SUCCESSORS;
+    uint64_t version = live == NULL ? 0 : live->set_aside_version;
+    return version < state->restart_version ? CM_NEED_REPORTS : CM_NEED_NONE;
+}
+
 struct cm_blocker cm_retired_blocker(const struct cm_core *core, const struct cm_node *node)
 {
     static const struct cm_inventory unknown;
@@ -216,8 +226,8 @@ struct cm_blocker cm_retired_blocker(const struct cm_core *core, const struct cm
     const bool *is_listed = (live == NULL ? &unknown : &live->inventory)->is_listed;
     const struct cm_retired_disk *disk = node == NULL ? NULL : cm_retired_disk(state, node);
     struct cm_blocker blocker = {0};
-    if (live != NULL && (live->set_aside.waiting > 0 || live->set_aside.undecided > 0))
-        count(&blocker, WIRE_RETIRED_SET_ASIDE, 0, CM_NEED_SUCCESSORS);
+    if (node != NULL)
+        count(&blocker, WIRE_RETIRED_SET_ASIDE, 0, need_of_lost_objects(state, live));
     bool may_have_replica = !is_listed[WIRE_RETIRED_REPLICA];
     for (uint32_t i = 0; disk != NULL && i < disk->count; i++) {
         const struct wire_retired *name = &disk->copies[i].name;
@@ -245,7 +255,12 @@ struct cm_blocker cm_retired_blocker(const struct cm_core *core, const struct cm
 void cm_blocker_print(const struct cm_blocker *blocker, struct text *text)
 {
     if (blocker->kind == WIRE_RETIRED_SET_ASIDE) {
-        text_append(text, "it has objects that a chain restart lost (`catena admin set-aside`)");
+        if (blocker->need == CM_NEED_REPORTS)
+            text_append(text,
+                        "it has not reported whether it has objects that a chain restart lost");
+        else
+            text_append(text,
+                        "it has objects that a chain restart lost (`catena admin set-aside`)");
         return;
     }
     bool is_group = blocker->kind == WIRE_RETIRED_SLOT;

@@ -42,6 +42,9 @@ void cm_apply_install_row(struct cm_apply *apply, struct cm_chain *chain,
     }
     if (!cm_member_equal(chain->active.members[0], row->members[0]))
         apply->state->head_version = apply->index;
+    if (chain->active.epoch != 0 && row->restarts_count > 0 &&
+        row->restarts[row->restarts_count - 1].epoch > chain->active.epoch)
+        apply->state->restart_version = apply->index;
     cm_history_row_changes(apply->state, chain, row, apply->index);
     const struct plan_row before = chain->active;
     chain->active = *row;

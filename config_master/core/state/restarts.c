@@ -71,6 +71,7 @@ static void read_row(struct cm_reader *reader, struct plan_row *row)
 void cm_restarts_read(struct cm_reader *reader, struct cm_state *state)
 {
     uint32_t count = cm_read_count(reader, state->chain_count, CHAIN_BYTES_MIN);
+    state->restart_version = count == 0 ? 0 : state->version;
     for (uint32_t i = 0, least = 0; i < count && !reader->failed; i++) {
         uint32_t number = cm_read_u32(reader);
         if (number < least || number >= state->chain_count) {

@@ -333,6 +333,31 @@ START_TEST(a_restart_from_a_replica_that_left_during_the_split_serves_both_halve
 }
 END_TEST
 
+static bool note_beat(struct world *of, uint32_t node, const struct wire_heartbeat *beat,
+                      void *context)
+{
+    if (node == 1 && beat->map_version == of->version) {
+        ck_assert_uint_gt(beat->set_aside.waiting + beat->set_aside.undecided, 0);
+        *(bool *)context = true;
+    }
+    return false;
+}
+
+/* The masters would end its drain (R148). */
+START_TEST(no_heartbeat_acknowledges_a_restart_without_counting_the_lost_objects)
+{
+    bool is_acknowledged = false;
+    aside_lose_objects();
+    world->on_beat = note_beat;
+    world->on_beat_context = &is_acknowledged;
+    world_restart(world, 1);
+    world_event(world, 1, &(struct cn_event){.kind = CN_EVENT_TICK});
+    world_advance(world, SETTLE_US);
+    ck_assert(is_acknowledged);
+    world->on_beat = NULL;
+}
+END_TEST
+
 START_TEST(a_restart_from_a_higher_position_of_another_history_sets_objects_aside)
 {
     aside_lose_objects();
@@ -392,6 +417,7 @@ int main(void)
         a_restart_while_the_halves_are_prepared_sets_both_aside,
         a_restart_while_the_chain_is_frozen_for_its_split_sets_both_halves_aside,
         a_restart_from_a_replica_that_left_during_the_split_serves_both_halves,
+        no_heartbeat_acknowledges_a_restart_without_counting_the_lost_objects,
         a_restart_from_a_higher_position_of_another_history_sets_objects_aside,
         a_copy_that_spans_a_restart_does_not_stand_for_older_copies,
         a_copy_that_spans_a_merged_restart_does_not_stand_for_older_copies,

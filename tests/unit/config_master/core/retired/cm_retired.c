@@ -401,6 +401,80 @@ START_TEST(a_set_aside_copy_keeps_a_drain_open_also_when_the_node_is_stopped)
 }
 END_TEST
 
+/* All replicas of a chain stop, the drained node among them. Only the others return, after the
+ * chain has been restarted from the node that had none. */
+static void restart_a_chain_without_the_node(void)
+{
+    uint32_t chain = 0;
+    while (!cm_row_has_node(world_row(&world, chain), DRAINED))
+        chain++;
+    uint32_t spare = 1;
+    while (cm_row_has_node(world_row(&world, chain), spare))
+        spare++;
+    for (uint32_t id = 1; id <= world.node_count; id++)
+        if (id != spare)
+            world_kill(&world, id);
+    run_s(5);
+    ck_assert_int_eq(admin(WIRE_ADMIN_CHAIN_FORGET, chain, spare, ""), ERR_OK);
+    run_s(5);
+    for (uint32_t id = 1; id <= world.node_count; id++)
+        if (id != spare && id != DRAINED)
+            world_restart(&world, id);
+    run_s(20);
+    ck_assert_int_eq(admin(WIRE_ADMIN_NODE_DRAIN, DRAINED, WIRE_DRAIN_BEGIN, ""), ERR_OK);
+    run_s(20);
+    ck_assert_uint_eq(cm_state_memberships(state(), DRAINED, NULL), 0);
+}
+
+static void has_no_map(const struct world_node *node, struct wire_heartbeat *beat)
+{
+    if (node->id == DRAINED)
+        beat->map_version = 0;
+}
+
+START_TEST(a_drain_ends_only_when_the_node_has_seen_every_chain_restart)
+{
+    start(4);
+    restart_a_chain_without_the_node();
+    ck_assert_int_eq(remove_node(), ERR_BUSY);
+    ck_assert_uint_gt(status()->drains->chains, 0);
+    expect(notices(), "objects that a chain restart lost: keep its disk, and start it");
+    world.on_beat = has_no_map;
+    world_restart(&world, DRAINED);
+    run_s(2);
+    ck_assert_int_eq(remove_node(), ERR_BUSY);
+    world.on_beat = NULL;
+    run_s(2);
+    lose(DRAINED);
+    ck_assert_uint_eq(status()->drains->chains, 0);
+    ck_assert_int_eq(remove_node(), ERR_OK);
+    world_release(&world);
+}
+END_TEST
+
+START_TEST(a_new_leader_does_not_take_a_stopped_node_to_have_no_set_aside_copy)
+{
+    start(4);
+    restart_a_chain_without_the_node();
+    world.on_beat = has_set_aside;
+    world_restart(&world, DRAINED);
+    run_s(2);
+    lose(DRAINED);
+    struct buf *bytes = cm_state_snapshot(state());
+    world_lose_leader(&world);
+    world_step(&world,
+               &(struct cm_event){.kind = CM_EVENT_RESTORE, .index = world.index, .data = bytes});
+    world_become_leader(&world);
+    run_s(5);
+    ck_assert_int_eq(remove_node(), ERR_BUSY);
+    expect(reply_text(), "objects that a chain restart lost");
+    ck_assert_int_eq(admin(WIRE_ADMIN_NODE_DRAIN, DRAINED, WIRE_DRAIN_END, ""), ERR_OK);
+    ck_assert_int_eq(remove_node(), ERR_OK);
+    buf_unref(bytes);
+    world_release(&world);
+}
+END_TEST
+
 /* ---- donors ---- */
 
 /* The node is drained, removed and started again. Returns a chain of which it has a replica. */
@@ -556,6 +630,8 @@ SUITE_MAIN("cm_retired", a_replica_is_listed_while_it_has_no_role_and_is_on_the_
            a_removed_disk_returns_as_a_donor_when_a_repair_needs_it,
            a_removed_disk_is_not_turned_away_while_reports_are_missing,
            a_set_aside_copy_keeps_a_drain_open_also_when_the_node_is_stopped,
+           a_drain_ends_only_when_the_node_has_seen_every_chain_restart,
+           a_new_leader_does_not_take_a_stopped_node_to_have_no_set_aside_copy,
            a_removed_disk_with_a_set_aside_copy_is_admitted,
            a_removed_disk_is_admitted_if_its_replica_is_ahead_of_a_restart,
            an_operator_can_take_a_removed_disk_back,
