@@ -8,6 +8,7 @@
 #include "chainnode/core/objects/object.h"
 #include "chainnode/core/replica/group_map.h"
 #include "chainnode/core/replica/rotten.h"
+#include "chainnode/core/state/losses.h"
 #include "chainnode/core/state/state.h"
 
 enum { DELETE_TRIES = 4, PURGE_PERIODS = 5 /* of cn_options.idle_us */ };
@@ -73,6 +74,37 @@ void cn_cleanup_purges(struct cn_core *core)
             kill_released(core, chain, purge->upload);
         coder->work += CN_SEEK_WORK;
     }
+}
+
+/* ---- what a restart from an incomplete replica has left ---- */
+
+static bool has_no_chunks(const struct cn_core *core, const struct cn_chain *chain,
+                          const struct cn_attempt *attempt)
+{
+    struct cn_chunk_name name = {chain->id, attempt->upload, attempt->first};
+    struct wire_stub stub;
+    while (name.index < attempt->end && cn_chunk_form_of(&core->kv, name, &stub) == CN_CHUNK_ABSENT)
+        name.index++;
+    return name.index == attempt->end;
+}
+
+/* It gets no DEAD record, because a set-aside copy may have the object (D124). The release is
+ * looked up after the owner, because batches are stored meanwhile. */
+bool cn_cleanup_lone_record(struct cn_core *core, struct cn_chain *chain,
+                            const struct cn_attempt_record *coded)
+{
+    const struct cn_attempt *attempt = &coded->attempt;
+    struct cn_key key = cn_key_attempt(chain->id, CN_CODING_CODED, attempt);
+    if (!cn_is_restarted_since(chain, attempt->begun) || !has_no_chunks(core, chain, attempt) ||
+        cn_upload_may_have_owner(core, chain, attempt->bucket, coded->value.key, attempt->upload) ||
+        cn_may_be_released(core, chain->id, attempt->upload))
+        return false;
+    if (chain->coding.head != NULL && !chain->proof.is_rotten && !cn_losses_are_open(chain) &&
+        cn_coder_may_order(core, chain) && cn_coder_may_use(core, chain, cn_key_slice(&key))) {
+        cn_attempt_trace(core, chain, attempt, "has no object");
+        cn_attempt_order(core, chain, CN_CODING_CODED, attempt, NULL);
+    }
+    return true;
 }
 
 /* ---- deletions at the holders ---- */

@@ -9,6 +9,10 @@
 void cn_cleanup_purges(struct cn_core *core);
 /* Works on the chain's BEGUN and DEAD records. */
 void cn_cleanup_records(struct cn_core *core, struct cn_coding_head *head);
+/* R100: whether a restart has left this CODED record without its chunks and its object. If so, the
+ * head orders its deletion, unless that has to wait. So the caller has to come back later. */
+bool cn_cleanup_lone_record(struct cn_core *core, struct cn_chain *chain,
+                            const struct cn_attempt_record *coded);
 
 void cn_deletions_step(struct cn_core *core);
 void cn_deletion_confirmed(struct cn_core *core, const struct wire_fragment_done *done);

@@ -1,7 +1,7 @@
 #include "chainnode/core/coding/recv_fate_ask.h"
 
 #include "chainnode/core/chunks/release.h"
-#include "chainnode/core/coding/coder.h"
+#include "chainnode/core/coding/cleanup.h"
 #include "chainnode/core/format/rows_codec.h"
 #include "chainnode/core/fragment/fate_ask.h"
 #include "chainnode/core/fragment/send.h"
@@ -85,16 +85,32 @@ static enum wire_fate_kind fate_of(const struct cn_core *core, const struct cn_c
     return fate_without_record(core, chain, stripe);
 }
 
+/* After a restart the holders ask about every older attempt (R151), so no scan is needed. */
+static bool clean_up_if_lone(struct cn_core *core, struct cn_chain *chain,
+                             const struct wire_stripe *stripe)
+{
+    const struct cn_chunk_name name = {chain->id, stripe->upload, stripe->index};
+    struct cn_attempt_record coded = {0};
+    bool is_lone = cn_is_restarted_since(chain, stripe->attempt) &&
+                   cn_attempt_find(&core->kv, CN_CODING_CODED, name, &coded) == ERR_OK &&
+                   origin_compare(coded.attempt.begun, stripe->attempt) == 0 &&
+                   cn_cleanup_lone_record(core, chain, &coded);
+    buf_unref(coded.backing);
+    return is_lone;
+}
+
 void cn_recv_fate_ask(struct cn_core *core, const struct cn_event *event)
 {
     const struct wire_fate_ask *ask = &event->message->u.fate_ask;
-    const struct cn_chain *chain = cn_chain_of_stripe(core, &ask->stripe);
+    struct cn_chain *chain = cn_chain_of_stripe(core, &ask->stripe);
     /* The chain's configuration may know of a split that the map lacks. */
     if (chain == NULL || !cn_is_head(chain) || ask->stripe.index >= BOUND_CHUNKS ||
         pl_hashed_chain_after(ask->stripe.owner, cn_chains_founded(core), chain->row.splits) !=
             chain->id)
         return;
     enum wire_fate_kind fate = fate_of(core, chain, &ask->stripe);
+    if (fate == WIRE_FATE_LIVE && clean_up_if_lone(core, chain, &ask->stripe))
+        fate = WIRE_FATE_PENDING;
     if (fate == WIRE_FATE_DEAD && cn_may_be_set_aside(core, chain, ask->stripe.attempt))
         fate = WIRE_FATE_UNKNOWN;
     cn_lost_stripe_note(core, &ask->stripe, ask->is_lost && fate != WIRE_FATE_DEAD);

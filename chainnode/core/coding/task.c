@@ -4,6 +4,7 @@
 #include "chainnode/core/chunks/structs.h"
 #include "chainnode/core/chunks/upload_owner.h"
 #include "chainnode/core/chunks/upload_state.h"
+#include "chainnode/core/coding/cleanup.h"
 #include "chainnode/core/coding/decode.h"
 #include "chainnode/core/coding/encode.h"
 #include "chainnode/core/coding/run.h"
@@ -47,7 +48,8 @@ static void plan_coded(struct cn_core *core, struct cn_coding_task *task,
     if (attempt->shape.data == task->policy.k && attempt->shape.parity == task->policy.m &&
         !coded->value.is_decoding && !is_in_doubt(core, task, attempt))
         task->span.first = attempt->end;
-    else if (cn_decode_is_possible(core, task->chain) &&
+    else if (!cn_cleanup_lone_record(core, task->chain, coded) &&
+             cn_decode_is_possible(core, task->chain) &&
              cn_coder_may_use(core, task->chain, cn_key_slice(&key)))
         cn_decode_begin(core, task, coded);
     else

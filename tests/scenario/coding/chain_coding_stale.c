@@ -3,6 +3,7 @@
 #include "chainnode/core/coding/coder.h"
 #include "chainnode/core/format/work.h"
 #include "placement/placement.h"
+#include "tests/scenario/chain/lib/set_aside_copy.h"
 #include "tests/scenario/coding/coded.h"
 
 static bool loses_coded(struct world *of, const struct world_message *message, void *context)
@@ -48,6 +49,58 @@ START_TEST(a_restart_keeps_the_chunks_of_an_uncommitted_attempt)
     join("45");
     come_to_rest();
     assert_object("a", 1, 2, 2);
+}
+END_TEST
+
+/* Node 1 returns and sets its objects and their stubs aside, but not its coding records. The chain
+ * is then restarted from what is left. */
+static void restart_from_coding_records(void)
+{
+    struct world_row *row = &world->rows[0];
+    world_crash(world, 3, SIZE_MAX);
+    row->restarts[row->restarts_count++] = (struct wire_restart){.epoch = row->epoch + 1};
+    reconfigure("2");
+    world_restart(world, 1);
+    push_map();
+    world_advance(world, 1000000);
+    ck_assert_uint_eq(aside_listed().objects, 1);
+    ck_assert_uint_eq(count_records(1, 0, CN_CODING_CODED), 1);
+    row->restarts[row->restarts_count++] = (struct wire_restart){.epoch = row->epoch + 1};
+    reconfigure("1");
+    world_advance(world, 10000000);
+}
+
+START_TEST(fragments_of_a_coded_record_without_an_object_belong_to_the_lost_history)
+{
+    put_object("a", 1, 2);
+    come_to_rest();
+    struct wire_stripe stripe = stub_of(1, 1, 0).stripe;
+    world_crash(world, 1, SIZE_MAX);
+    restart_from_coding_records();
+    ck_assert_int_eq(ask_fate(stripe, false), WIRE_FATE_UNKNOWN);
+    ck_assert_uint_eq(count_records(1, 0, CN_CODING_CODED), 0);
+    const struct cn_chunk_name name = {aside_listed().number, {.low = 1}, 0};
+    ck_assert_uint_eq(assert_chunk(1, name), 2);
+}
+END_TEST
+
+START_TEST(a_run_without_an_object_or_fragments_leaves_the_queue)
+{
+    put_object("a", 1, 2);
+    come_to_rest();
+    reconfigure("12"); /* decoding waits */
+    set_shape(0, 0);
+    world_advance(world, 1000000);
+    ck_assert_uint_eq(count_records(1, 0, CN_CODING_QUEUED), 1);
+    world_crash(world, 1, SIZE_MAX);
+    reconfigure("2");
+    join("34");
+    come_to_rest();
+    ck_assert_uint_eq(count_fragments(), 0);
+    restart_from_coding_records();
+    join("56");
+    come_to_rest();
+    ck_assert_uint_eq(count_records(1, 0, CN_CODING_CODED), 0);
 }
 END_TEST
 
@@ -287,6 +340,8 @@ int main(void)
 {
     const TTest *tests[] = {
         a_restart_keeps_the_chunks_of_an_uncommitted_attempt,
+        fragments_of_a_coded_record_without_an_object_belong_to_the_lost_history,
+        a_run_without_an_object_or_fragments_leaves_the_queue,
         a_repair_keeps_intact_bytes_after_a_restart,
         a_repair_waits_for_the_bytes_of_an_uncommitted_attempt,
         the_only_stub_of_a_committed_attempt_is_repaired_after_a_restart,
