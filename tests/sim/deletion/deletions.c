@@ -280,6 +280,21 @@ static bool is_moved_aside(const struct trial *trial, const struct row *row)
     return is_moved;
 }
 
+static void observe_set_aside_chunks(const struct sim_process *node, const struct kv_batch *batch)
+{
+    for (size_t i = 0; i < batch->count; i++) {
+        const struct kv_op *op = &batch->ops[i];
+        struct cn_chunk_name name;
+        if (op->kind != KV_OP_PUT || op->family != CN_FAMILY_CHUNKS ||
+            !cn_chunk_name_of(op->key, &name) || !is_set_aside_key(op->key))
+            continue;
+        struct buf *value = kv_memory_value_of(op);
+        if (margin_is_chunk(buf_slice(value)))
+            losses_note_set_aside(node, op->key);
+        buf_unref(value);
+    }
+}
+
 /* These hold nothing of their own: the record that shows the newest version (R53), and that of a
  * transaction, whose puts are set aside as objects (R83). */
 static bool goes_with_moved_records(const struct trial *trial, uint32_t chain,
@@ -406,8 +421,10 @@ void deletions_judge(const struct sim_process *node, const struct kv_batch *batc
     orders_observe_batch(node, batch);
     losses_observe_batch(node, batch);
     histories_observe_batch(node, batch);
-    if (restarts_count() > 0)
+    if (restarts_count() > 0) {
         watch_roles(node);
+        observe_set_aside_chunks(node, batch);
+    }
     size_t first = 0;
     while (first < batch->count && !is_to_be_judged(node, &batch->ops[first]))
         first++;

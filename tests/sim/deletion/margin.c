@@ -152,8 +152,7 @@ static bool is_referenced(struct survey *survey, uint32_t chain, struct id128 up
     return map_get(&survey->chunks, hash_of_chunk(chain, upload, index)) != NULL;
 }
 
-/* A stub stands for its chunk, unless its fragments were deleted (D124). */
-static bool is_chunk(struct slice record)
+bool margin_is_chunk(struct slice record)
 {
     struct wire_stub stub;
     if (!wire_stub_parse(record, &stub))
@@ -168,7 +167,7 @@ static bool has_row(struct survey *survey, uint32_t id, uint32_t chain, const st
 {
     struct buf *value = get_in(survey, id, chain, row->family, row->key);
     bool is_there = value != NULL &&
-                    (row->family == CN_FAMILY_CHUNKS ? is_chunk(buf_slice(value))
+                    (row->family == CN_FAMILY_CHUNKS ? margin_is_chunk(buf_slice(value))
                                                      : slice_equal(buf_slice(value), row->value));
     buf_unref(value);
     return is_there;
@@ -178,7 +177,7 @@ static bool is_needed(struct survey *survey, uint32_t chain, const struct row *r
 {
     struct cn_chunk_name name;
     if (row->family == CN_FAMILY_CHUNKS)
-        return cn_chunk_name_of(row->key, &name) && is_chunk(row->value) &&
+        return cn_chunk_name_of(row->key, &name) && margin_is_chunk(row->value) &&
                is_referenced(survey, chain, name.upload, name.index);
     uint32_t id = foremost(survey, chain);
     return id != 0 && !is_foreign(chain, row->family, row->key) &&
@@ -199,12 +198,31 @@ static bool has_row_in_log(struct survey *survey, uint32_t id, uint32_t chain,
            origin_compare(own, position_on(survey, foremost(survey, chain), chain)) < 0;
 }
 
+/* A restart has brought back the stub of a chunk that was decoded since. The replicas that decoded
+ * it set it aside (R102), so their set-aside copies are its margin. */
+static bool has_outdated_stub(struct survey *survey, uint32_t chain, const struct row *row)
+{
+    if (row->family != CN_FAMILY_CHUNKS)
+        return false;
+    struct buf *value = get_in(survey, foremost(survey, chain), chain, row->family, row->key);
+    struct wire_stub stub;
+    bool is_outdated = value != NULL && wire_stub_parse(buf_slice(value), &stub) &&
+                       !margin_is_chunk(buf_slice(value)) &&
+                       restart_after_stripe(&stub.stripe) != NULL;
+    buf_unref(value);
+    return is_outdated;
+}
+
 /* The set of the nodes that have the row or are excused. The one that deletes may serve a child. */
 static uint32_t find_copies(struct survey *survey, const struct order *order, uint32_t chain,
                             const struct row *row)
 {
     uint32_t holders = 0;
+    bool is_outdated = has_outdated_stub(survey, chain, row);
     for (uint32_t id = 1; id <= survey->node->world->options.nodes; id++) {
+        if (is_outdated && counts(survey, id) &&
+            losses_was_set_aside(node_with(survey, id), row->key))
+            holders |= 1U << id;
         if (id == survey->node->id && chain == bytes_get_u32(row->key.data))
             continue;
         bool is_there = counts(survey, id) &&

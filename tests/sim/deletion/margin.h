@@ -25,6 +25,9 @@ enum margin { MARGIN_NOT_NEEDED, MARGIN_FULL, MARGIN_SHORT };
 void survey_init(struct survey *survey, const struct sim_process *node);
 void survey_release(struct survey *survey);
 
+/* Whether the record is an intact chunk, or a stub whose fragments were not deleted (D124). */
+bool margin_is_chunk(struct slice record);
+
 /* Of a record or a chunk of a stale replica. It needs as many copies as a chain has replicas. */
 enum margin margin_of_row(struct survey *survey, const struct order *order, const struct row *row);
 /* Of a fragment. While a chain has its stub, every fragment of the stripe is needed. */
