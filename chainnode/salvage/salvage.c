@@ -9,6 +9,7 @@
 #include "chainnode/core/objects/object.h"
 #include "chainnode/core/replica/lineage.h"
 #include "chainnode/salvage/intents.h"
+#include "wire/restarts.h"
 
 enum { BUCKET_OFFSET = 4, NAME_OFFSET = 12 };
 
@@ -276,7 +277,8 @@ static bool find_missed_restart(struct walk *walk, const struct salvage_rank *ra
         replica->lineage.is_known ? replica->lineage.restart_epoch : replica->row.epoch;
     if (config == NULL)
         return false;
-    struct wire_restart missed = cn_restarts_after(config->restarts, config->restarts_count, known);
+    struct wire_restart missed =
+        wire_restarts_after(config->restarts, config->restarts_count, known);
     walk->lost_after = missed.position;
     walk->lost_before = (struct origin){missed.epoch, 0};
     return missed.epoch != 0 && rank->has_keys && !rank->is_current &&

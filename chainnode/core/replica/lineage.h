@@ -30,14 +30,6 @@ bool cn_row_has_live_member(const struct cn_core *core, const struct cn_row *row
  * A restart that a restore has recorded does not count: nobody has given anything up (R164). */
 bool cn_is_new_to_restart(const struct cn_core *core, const struct cn_chain *chain);
 
-/* No log ends in more uncommitted entries. Transactions are resolved up to twice the window of
- * other writes, and the rest is a margin. */
-enum { CN_UNCOMMITTED_MAX = 4 * BOUND_CHAIN_PENDING_ENTRIES };
-
-/* The restarts after `epoch` as one: the epoch of the newest, and a position up to which the chain
- * still has the updates of a copy that missed them. All zero if there is none. */
-struct wire_restart cn_restarts_after(const struct wire_restart *restarts, uint32_t count,
-                                      uint64_t epoch);
 /* Whether a version may be lost by that position, whose lsn can be one of an earlier epoch. */
 bool cn_is_beyond(struct origin version, struct origin position);
 /* Whether the copy may have updates that restarts of its chain lost. *ret_restart: those that it

@@ -6,6 +6,7 @@
 #include "config_master/core/retired/need.h"
 #include "config_master/core/state/group_table.h"
 #include "config_master/core/state/retired_table.h"
+#include "wire/restarts.h"
 
 enum {
     SURVEY_PERIOD_US = 250000,
@@ -30,6 +31,23 @@ static void survey(struct cm_core *core)
     book->surveyed_us = core->now_us;
 }
 
+static bool is_ahead(const struct plan_row *row, struct origin applied, uint64_t known_epoch)
+{
+    struct wire_restart missed =
+        wire_restarts_after(row->restarts, row->restarts_count, known_epoch);
+    return missed.epoch != 0 && origin_compare(applied, missed.position) > 0;
+}
+
+/* A replica at the position of a restart may have taken part in it. Only its node knows. */
+static bool may_be_ahead(const struct plan_row *row, struct origin applied)
+{
+    for (uint32_t i = 0; i < row->restarts_count; i++)
+        if (origin_compare(applied, row->restarts[i].position) == 0 &&
+            is_ahead(row, applied, row->restarts[i].epoch))
+            return true;
+    return is_ahead(row, applied, applied.epoch);
+}
+
 /* R62. No chain misses such objects, so only the disk itself shows that it is needed. A replica
  * that has been set aside is no longer complete. */
 static bool has_lost_objects(const struct cm_state *state, const struct wire_heartbeat *beat)
@@ -38,11 +56,8 @@ static bool has_lost_objects(const struct cm_state *state, const struct wire_hea
         const struct wire_chain_report *report = &beat->chains[i];
         if (report->chain >= state->chain_count || (report->flags & WIRE_REPORT_HOLDS) == 0)
             continue;
-        const struct plan_row *row = &state->chains[report->chain].active;
-        for (uint32_t k = 0; k < row->restarts_count; k++)
-            if (row->restarts[k].epoch > report->applied.epoch &&
-                origin_compare(report->applied, row->restarts[k].position) > 0)
-                return true;
+        if (may_be_ahead(&state->chains[report->chain].active, report->applied))
+            return true;
     }
     return beat->set_aside.waiting > 0 || beat->set_aside.undecided > 0;
 }

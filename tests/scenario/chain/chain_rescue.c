@@ -3,13 +3,13 @@
 #include "chainnode/core/format/disk_chains.h"
 #include "chainnode/core/format/rows_codec.h"
 #include "chainnode/core/format/rows_multi.h"
-#include "chainnode/core/replica/lineage.h"
 #include "chainnode/core/replica/set_aside_table.h"
 #include "tests/lib/chunk_census.h"
 #include "tests/scenario/chain/lib/chain_assert.h"
 #include "tests/scenario/chain/lib/world_multi.h"
 #include "tests/scenario/chain/lib/world_split.h"
 #include "tests/unit/base/suite.h"
+#include "wire/restarts.h"
 
 enum { KEPT = 40, LOST = 300, LARGE = 2, SETTLE_US = 1000000 };
 
@@ -377,7 +377,7 @@ END_TEST
 
 START_TEST(a_second_restart_can_use_the_better_copy_and_sets_the_other_history_aside)
 {
-    padding = CN_UNCOMMITTED_MAX;
+    padding = WIRE_UNCOMMITTED_MAX;
     with_lost_objects();
     put_all("later", 5);
     world_crash(world, 3, SIZE_MAX);

@@ -556,7 +556,9 @@ static void start_with_replica_at(uint32_t chain, uint64_t position)
     run_s(2);
 }
 
-START_TEST(a_removed_disk_is_admitted_if_its_replica_is_ahead_of_a_restart)
+/* The removed disk is turned away with its replica at 1.`spare`, and admitted at 1.`needed`. */
+static void judge_by_restarts(const struct wire_restart *restarts, uint32_t count, uint64_t spare,
+                              uint64_t needed)
 {
     uint32_t chain = start_removed();
     world_kill(&world, DRAINED);
@@ -566,7 +568,9 @@ START_TEST(a_removed_disk_is_admitted_if_its_replica_is_ahead_of_a_restart)
                      ERR_OK);
     buf_unref(bytes);
     struct plan_row *row = &copy->chains[chain].active;
-    row->restarts[row->restarts_count++] = (struct wire_restart){row->epoch, {1, 200}};
+    ck_assert_uint_ge(row->epoch, restarts[count - 1].epoch);
+    memcpy(row->restarts, restarts, count * sizeof *restarts);
+    row->restarts_count = count;
     bytes = cm_state_snapshot(copy);
     world_lose_leader(&world);
     world_step(&world,
@@ -574,14 +578,26 @@ START_TEST(a_removed_disk_is_admitted_if_its_replica_is_ahead_of_a_restart)
     world_become_leader(&world);
     world.on_beat = hides_replicas;
     run_s(2);
-    start_with_replica_at(chain, 200);
+    start_with_replica_at(chain, spare);
     expect(world_node(&world, DRAINED)->last_text, "no repair needs its data now");
     world_kill(&world, DRAINED);
-    start_with_replica_at(chain, 201);
+    start_with_replica_at(chain, needed);
     ck_assert(known() != NULL && cm_node_is_donor(state(), known()));
     buf_unref(bytes);
     cm_state_free(copy);
     world_release(&world);
+}
+
+START_TEST(a_removed_disk_is_admitted_if_its_replica_is_ahead_of_a_restart)
+{
+    judge_by_restarts(&(struct wire_restart){2, {1, 200}}, 1, 200, 201);
+}
+END_TEST
+
+/* The first restart committed its log. Epoch 2 of the other history may have dropped the end. */
+START_TEST(a_removed_disk_is_admitted_if_the_chain_went_back_to_another_history)
+{
+    judge_by_restarts((struct wire_restart[]){{3, {1, 200}}, {4, {2, 200}}}, 2, 199, 200);
 }
 END_TEST
 
@@ -634,5 +650,6 @@ SUITE_MAIN("cm_retired", a_replica_is_listed_while_it_has_no_role_and_is_on_the_
            a_new_leader_does_not_take_a_stopped_node_to_have_no_set_aside_copy,
            a_removed_disk_with_a_set_aside_copy_is_admitted,
            a_removed_disk_is_admitted_if_its_replica_is_ahead_of_a_restart,
+           a_removed_disk_is_admitted_if_the_chain_went_back_to_another_history,
            an_operator_can_take_a_removed_disk_back,
            a_removed_disk_does_not_take_its_id_from_another_one)
