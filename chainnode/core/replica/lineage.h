@@ -40,7 +40,8 @@ bool cn_is_ahead_of_restart(const struct cn_core *core, const struct cn_chain *c
  * it is only known which keys are gone (R50). */
 uint32_t cn_copy_splits(const struct cn_core *core, const struct cn_chain *copy);
 /* The chain was split off from `source` after that copy was last written, and needs its share of
- * it: the chain has no live member, or was restarted from an older copy. */
+ * it: the chain has no live member, was restarted from an older copy, or is under-replicated while
+ * this node is about to give the share up. */
 bool cn_needs_share_of(const struct cn_core *core, const struct cn_chain *chain,
                        const struct cn_chain *source);
 /* Some chain needs its share of this stale copy. True also while the map is older than the chain's

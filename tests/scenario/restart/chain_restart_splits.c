@@ -1,0 +1,135 @@
+/* A replica that missed a split is repaired while the child chain is under-replicated (R62). */
+#include "chainnode/core/format/rows_codec.h"
+#include "tests/scenario/restart/restarts.h"
+
+enum { KEYS = 16, PRUNE_US = 5000000 };
+
+static const char *name_of(unsigned i)
+{
+    static char name[16];
+    return text_format(name, sizeof name, "key-%02u", i);
+}
+
+/* Node 3 has all keys in its stale replica of chain 0. Node 1 alone serves both halves. */
+static void miss_split(void)
+{
+    world->tells_deaths = true;
+    begin_to_join();
+    end_joining();
+    for (unsigned i = 0; i < KEYS; i++)
+        put(name_of(i), "x");
+    world_advance(world, SETTLE_US);
+    world_crash(world, 3, SIZE_MAX);
+    reconfigure("1");
+    ck_assert(world_split_now(world));
+    world_restart(world, 3);
+    world_push_all(world);
+}
+
+static void resync_parent(void)
+{
+    world_row_push(world, 0, "1", 3);
+    world_advance(world, SETTLE_US);
+    ck_assert(world->rows[0].is_synced);
+    world_row_push(world, 0, "13", 0);
+    world_advance(world, PRUNE_US);
+}
+
+static void assert_child_has_its_keys(void)
+{
+    world_advance(world, PRUNE_US);
+    unsigned count = 0;
+    for (unsigned i = 0; i < KEYS; i++) {
+        if (world_chain_of(world, name_of(i)) != 1)
+            continue;
+        uint64_t get = world_get(world, 1, name_of(i));
+        world_run(world);
+        assert_value(world, get, "x");
+        count++;
+    }
+    ck_assert_uint_gt(count, 0);
+}
+
+START_TEST(the_resync_of_the_parent_keeps_the_keys_of_an_under_replicated_child)
+{
+    world_advance(world, PRUNE_US);
+    resync_parent();
+    restart_from(1, 3);
+    assert_child_has_its_keys();
+}
+END_TEST
+
+static bool loses_child_ranges(struct world *of, const struct world_message *message, void *context)
+{
+    (void)of;
+    (void)context;
+    return message->message.type != WIRE_SYNC_ITEMS || message->message.u.sync_items.chain != 1;
+}
+
+/* Otherwise only the parent has the keys, and deletes them as soon as the restarted child serves.
+ */
+START_TEST(an_interrupted_resync_of_the_child_begins_with_the_keys_from_the_parent)
+{
+    world->are_resyncs_full = true;
+    world->filter = loses_child_ranges;
+    world_row_push(world, 1, "1", 3);
+    world_advance(world, SETTLE_US);
+    ck_assert(world_view(world, 3, 1).is_syncing);
+    restart_from(1, 3);
+    restart_from(0, 3);
+    assert_child_has_its_keys();
+}
+END_TEST
+
+/* To node 2, so that it outlives the parent. */
+static void move_child(void)
+{
+    world_row_push(world, 1, "1", 2);
+    world_advance(world, SETTLE_US);
+    ck_assert(world->rows[1].is_synced);
+    world_row_push(world, 1, "2", 0);
+}
+
+START_TEST(the_restart_of_the_parent_keeps_the_keys_of_an_under_replicated_child)
+{
+    move_child();
+    restart_from(0, 3);
+    world_advance(world, PRUNE_US);
+    restart_from(1, 3);
+    assert_child_has_its_keys();
+}
+END_TEST
+
+START_TEST(setting_the_parent_aside_keeps_the_keys_of_an_under_replicated_child)
+{
+    move_child();
+    restart_from(0, 4);
+    world_advance(world, PRUNE_US);
+    restart_from(1, 3);
+    assert_child_has_its_keys();
+}
+END_TEST
+
+START_TEST(the_keys_of_a_fully_replicated_child_are_not_copied)
+{
+    world_row_push(world, 1, "1", 2);
+    world_advance(world, SETTLE_US);
+    world_row_push(world, 1, "12", 4);
+    world_advance(world, SETTLE_US);
+    world_row_push(world, 1, "124", 0);
+    resync_parent();
+    ck_assert_uint_eq(world_rows(world, 3, CN_FAMILY_OBJECTS, 1), 0);
+}
+END_TEST
+
+int main(void)
+{
+    const TTest *tests[] = {
+        the_resync_of_the_parent_keeps_the_keys_of_an_under_replicated_child,
+        an_interrupted_resync_of_the_child_begins_with_the_keys_from_the_parent,
+        the_restart_of_the_parent_keeps_the_keys_of_an_under_replicated_child,
+        setting_the_parent_aside_keeps_the_keys_of_an_under_replicated_child,
+        the_keys_of_a_fully_replicated_child_are_not_copied,
+    };
+    return fixture_run("chain_restart_splits", tests, ARRAY_COUNT(tests), miss_split);
+}
