@@ -69,6 +69,10 @@ endforeach()
 # A full node frees a few bytes of fragments, which must not keep its replicas from leaving.
 add_test(NAME sim_coding_4356 COMMAND catena-sim --seed 4356 --coding)
 set_tests_properties(sim_coding_4356 PROPERTIES TIMEOUT 120 LABELS sim)
+# Just after an upgrade, a node replaces the child that a split had prepared with its stale parent's keys.
+add_test(NAME sim_splits_3212205397 COMMAND catena-sim --seed 3212205397 --splits --drains --topic transactions
+                                            --events restore,rollback,upgrade,recreate,corruption)
+set_tests_properties(sim_splits_3212205397 PROPERTIES TIMEOUT 120 LABELS sim)
 # Promise 11: full links cost no replica.
 add_test(NAME sim_overload COMMAND catena-sim --overload --seed 1 --worlds 12)
 set_tests_properties(sim_overload PROPERTIES TIMEOUT 300 LABELS sim COST 500)

@@ -325,8 +325,8 @@ static bool is_unused_child(const struct trial *trial, uint32_t chain)
     return false;
 }
 
-/* R62: a node that was interrupted while it copied out a child's keys begins again, and first
- * deletes what it had copied. Until the end that replica has no position. */
+/* R62: before a node copies out a child's keys, it deletes what an interrupted copy or split has
+ * left. Until the end that replica has no position. */
 static bool is_copied_again(const struct trial *trial, uint32_t chain, const struct row *row)
 {
     struct cn_state_row state;
@@ -363,8 +363,12 @@ static void judge_stale_row(struct trial *trial, const struct row *row)
             fail(trial->node, row, "which no committed order names");
         return;
     }
+    /* Replacing an unused child needs no order, and so no margin, at any feature level. */
+    bool is_again = is_copied_again(trial, chain, row);
+    if (is_again && order_is_implied(order) && is_unused_child(trial, chain))
+        return;
     all.counts.judged[DELETION_STALE_REPLICA]++;
-    if (!is_copied_again(trial, chain, row))
+    if (!is_again)
         expect_no_lost_history(trial->node, chain, order->proposed_us);
     note_margin(trial, row, margin_of_row(&trial->survey, order, row));
 }

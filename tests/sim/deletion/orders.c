@@ -281,6 +281,11 @@ const struct order *order_for_copy(const struct sim_process *node, struct wire_r
     return &all.implied;
 }
 
+bool order_is_implied(const struct order *order)
+{
+    return order == &all.implied;
+}
+
 const struct order *order_for_attempt(const struct wire_stripe *stripe)
 {
     return find(key_of_attempt(stripe));

@@ -41,6 +41,8 @@ const struct order *order_for_copy(const struct sim_process *node, struct wire_r
 const struct order *order_for_attempt(const struct wire_stripe *stripe);
 const struct order *order_for_group(uint64_t group);
 const struct order *order_for_history(const struct wire_stripe *stripe);
+/* The masters did not commit it: the feature level was too low. */
+bool order_is_implied(const struct order *order);
 bool orders_have_discard(const struct sim_process *node, uint32_t number);
 
 #endif
