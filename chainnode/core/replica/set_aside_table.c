@@ -3,6 +3,7 @@
 #include "base/bytes.h"
 #include "chainnode/core/format/disk_chains.h"
 #include "chainnode/core/format/rows_codec.h"
+#include "chainnode/core/format/rows_sum.h"
 #include "chainnode/core/format/set_aside_stored.h"
 #include "chainnode/core/replica/structs.h"
 
@@ -138,7 +139,9 @@ struct cn_set_aside *cn_set_aside_add(struct cn_core *core)
 void cn_set_aside_remove(struct cn_core *core, struct cn_set_aside *aside, struct kv_batch *batch)
 {
     struct cn_key key = key_of(aside->copy.number);
+    struct cn_key rest = cn_key_sum(aside->copy.number);
     kv_batch_delete(batch, CN_FAMILY_META, cn_key_slice(&key));
+    kv_batch_delete(batch, CN_FAMILY_META, cn_key_slice(&rest));
     mem_free(map_remove(&CN_RESCUE(core)->set_aside, aside->copy.number));
 }
 

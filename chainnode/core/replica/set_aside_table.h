@@ -1,6 +1,7 @@
 /* The copies that this node has set aside (R62), in memory and as records "a/" + number of family
  * META. Their objects lie in OBJECTS under cn_key_multi(number, bucket, key, update that made the
  * value), so the versions of a key come oldest first; their chunks lie in CHUNKS under the number.
+ * From feature level 10 on, `rest` is stored like a replica checksum, under "s/" + number.
  */
 #ifndef CATENA_CHAINNODE_CORE_SET_ASIDE_TABLE_H
 #define CATENA_CHAINNODE_CORE_SET_ASIDE_TABLE_H
@@ -17,6 +18,9 @@ struct cn_set_aside {
         uint64_t request;
         uint64_t until_us; /* 0: there is none */
     } discard;
+    /* MOVING: the checksum of the records that have not left the stale replica (R38). */
+    struct content_sum rest;
+    bool has_rest;
 };
 
 enum err cn_set_aside_load(struct cn_core *core);

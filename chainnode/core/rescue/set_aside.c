@@ -1,5 +1,6 @@
 #include "chainnode/core/rescue/set_aside.h"
 
+#include "base/features.h"
 #include "chainnode/core/chunks/attempts.h"
 #include "chainnode/core/format/rows_codec.h"
 #include "chainnode/core/format/rows_multi.h"
@@ -43,9 +44,32 @@ struct cn_set_aside *cn_set_aside_begin(struct cn_core *core, const struct cn_ch
     aside->copy.position = chain->settled;
     aside->copy.restart = restart;
     aside->splits = chain->row.splits;
+    aside->rest = chain->content.sum;
+    aside->has_rest = !chain->content.is_relative;
     TRACE(&core->options.trace, "chain %u: the copy here is ahead of the restart in epoch %llu",
           chain->id, (unsigned long long)restart.epoch);
     return aside;
+}
+
+/* The replica's own checksum is deleted when the job begins, and the job may be interrupted. */
+static void put_progress(const struct cn_core *core, struct cn_set_aside *aside,
+                         struct kv_batch *batch)
+{
+    const struct cn_sum_row row = {
+        .at = aside->copy.position, .sum = aside->rest, .is_relative = !aside->has_rest};
+    cn_set_aside_put(aside, batch);
+    if (core->stored_level >= FEATURES_RETIRED)
+        cn_sum_row_put(batch, aside->copy.number, &row);
+}
+
+static void load_rest(const struct cn_core *core, struct cn_set_aside *aside)
+{
+    const struct cn_state_row state = {.committed = aside->copy.position};
+    struct cn_sum_row row;
+    if (!aside->has_rest && cn_sum_row_get(&core->kv, aside->copy.number, &state, &row) == ERR_OK) {
+        aside->rest = row.sum;
+        aside->has_rest = !row.is_relative;
+    }
 }
 
 /* R102: if chunks were decoded in the lost history, the restarted chain may have older objects only
@@ -87,6 +111,8 @@ static bool move_record(struct cn_core *core, unsigned family, struct slice key,
     if (is_txn && !cn_set_aside_intents(core, aside, name.name, row.version, payload, batch))
         return false;
     kv_batch_delete(batch, family, key);
+    content_sum_subtract(&CN_RESCUE(core)->job.seen, &sum);
+    content_sum_subtract(&aside->rest, &sum);
     if (is_txn || (row.kind & CN_VERSION_SHOWN) != 0)
         return true;
     struct origin made = row.kind != 0 ? row.made : row.version;
@@ -99,8 +125,21 @@ static bool move_record(struct cn_core *core, unsigned family, struct slice key,
     return true;
 }
 
-/* A store may take corruption for the end of its records, which only the content sum shows (R38).
- * For that sum the unfinished multipart uploads are read too. */
+/* A store may take corruption for the end of its records, which only the checksum shows (R38). The
+ * hidden records count as unreadable, because they may be lost objects and may return. Known gaps
+ * and corrupt records explain a difference, which remains after the store has dropped them. */
+static void check_rest(struct cn_rescue_job *job, const struct cn_chain *chain,
+                       struct cn_set_aside *aside)
+{
+    if (job->is_incomplete || (aside->has_rest && !content_sum_equal(&job->seen, &aside->rest)))
+        aside->copy.flags |= WIRE_COPY_INCOMPLETE;
+    if (job->is_incomplete || chain->lost.salvaged.count > 0 || chain->lost.is_tainted)
+        aside->has_rest = false;
+    if (aside->has_rest && (int64_t)(aside->rest.rows - job->seen.rows) > 0)
+        job->is_incomplete = true;
+}
+
+/* The unfinished multipart uploads are read only for the checksum. */
 static void move_records(struct cn_core *core, const struct cn_chain *chain,
                          struct cn_set_aside *aside, struct kv_batch *batch)
 {
@@ -112,9 +151,7 @@ static void move_records(struct cn_core *core, const struct cn_chain *chain,
         cn_job_rewind(job, job->from);
         return;
     }
-    if (job->is_incomplete ||
-        (!chain->content.is_relative && !content_sum_equal(&job->seen, &chain->content.sum)))
-        aside->copy.flags |= WIRE_COPY_INCOMPLETE;
+    check_rest(job, chain, aside);
     job->phase = CN_JOB_CHUNKS;
     cn_job_rewind(job, job->to);
 }
@@ -150,13 +187,14 @@ void cn_set_aside_write(struct cn_core *core, struct kv_batch *batch)
     switch (job->phase) {
     case CN_JOB_BEGIN:
         cn_job_mark_incomplete(chain, batch);
-        cn_set_aside_put(aside, batch);
+        load_rest(core, aside);
+        put_progress(core, aside, batch);
         job->phase = CN_JOB_RECORDS;
         cn_job_rewind(job, job->from);
         break;
     case CN_JOB_RECORDS:
         move_records(core, chain, aside, batch);
-        cn_set_aside_put(aside, batch);
+        put_progress(core, aside, batch);
         break;
     case CN_JOB_CHUNKS:
         if (cn_job_chunks(core, CN_FAMILY_OBJECTS, batch))

@@ -369,7 +369,7 @@ START_TEST(a_record_that_the_store_hides_makes_the_copy_incomplete)
     start_again(1);
     start_again(2);
     world_advance(world, SETTLE_US);
-    ck_assert_uint_eq(copy_on(1, 0, 0).flags, WIRE_COPY_INCOMPLETE);
+    ck_assert_uint_eq(copy_on(1, 0, 0).flags, WIRE_COPY_UNREADABLE | WIRE_COPY_INCOMPLETE);
     ck_assert_uint_eq(copy_on(2, 0, 0).flags, 0);
     world_free(world);
 }

@@ -124,6 +124,47 @@ START_TEST(a_disk_that_fails_while_a_copy_is_set_aside_halts_the_node_and_loses_
 }
 END_TEST
 
+static void return_with_hidden_records(void)
+{
+    struct cn_key key = cn_key_object(0, WORLD_BUCKET, slice_of_text("lost-b"));
+    world->are_disks_broken = true;
+    world_restart(world, 1);
+    kv_memory_cut(world->nodes[1].store, CN_FAMILY_OBJECTS, cn_key_slice(&key), ERR_OK);
+    world_advance(world, SETTLE_US);
+}
+
+static void assert_stopped_at_hidden_records(void)
+{
+    ck_assert_uint_eq(aside_listed().flags, WIRE_COPY_UNREADABLE | WIRE_COPY_INCOMPLETE);
+    ck_assert_uint_eq(aside_listed().objects, 1);
+    ck_assert(world_view(world, 1, 0).is_blocked);
+}
+
+START_TEST(records_that_the_store_hides_are_set_aside_when_they_can_be_read_again)
+{
+    return_with_hidden_records();
+    assert_stopped_at_hidden_records();
+    world_crash(world, 1, SIZE_MAX);
+    kv_memory_mend(world->nodes[1].store);
+    return_with_hidden_records();
+    assert_stopped_at_hidden_records();
+    world_crash(world, 1, SIZE_MAX);
+    kv_memory_mend(world->nodes[1].store);
+    (void)aside_return();
+}
+END_TEST
+
+START_TEST(an_operator_can_give_up_records_that_stay_hidden)
+{
+    return_with_hidden_records();
+    assert_stopped_at_hidden_records();
+    (void)expect_reply(aside_ask(aside_order(aside_listed(), WIRE_RESCUE_DISCARD)), WIRE_RESCUED);
+    world_advance(world, SETTLE_US);
+    ck_assert_uint_eq(aside_listed().number, 0);
+    ck_assert(!world_view(world, 1, 0).is_blocked);
+}
+END_TEST
+
 static struct wire_copy copy_with_a_skipped_record(void)
 {
     struct wire_copy copy = aside_return();
@@ -183,6 +224,8 @@ int main(void)
         a_chunk_that_is_missing_unreadable_or_too_short_is_refused,
         a_read_error_fails_the_listing_and_does_not_shorten_it,
         a_disk_that_fails_while_a_copy_is_set_aside_halts_the_node_and_loses_nothing,
+        records_that_the_store_hides_are_set_aside_when_they_can_be_read_again,
+        an_operator_can_give_up_records_that_stay_hidden,
         a_copy_with_a_record_that_cannot_be_decoded_is_never_recovered,
         an_unreadable_copy_is_not_discarded_while_any_bucket_has_object_lock,
         a_recovered_copy_stays_readable_until_it_is_discarded,
