@@ -230,7 +230,8 @@ static void become_member(struct cn_core *core, struct cn_chain *chain, enum cn_
     chain->is_on_disk = true;
     chain->is_complete = true;
     chain->is_syncing = false;
-    if (was_head && !cn_is_head(chain))
+    /* After a restart the clients have to ask again: their bucket may be gone (R37). */
+    if (was_head && (!cn_is_head(chain) || restarts))
         cn_waiters_refuse(core, chain);
     bool gives_up = restarts && cn_lacks_records(chain);
     /* Half a replica knows of no gap, but its records need not agree with each other (R159). */

@@ -7,7 +7,33 @@
 #include "chainnode/core/state/effects.h"
 #include "chainnode/core/state/entry.h"
 #include "chainnode/core/state/index.h"
+#include "chainnode/core/state/map.h"
+#include "chainnode/core/state/state.h"
 #include "chainnode/core/update/update_wire.h"
+
+static enum err state_of_buckets(const struct cn_core *core, const struct cn_admission *admission)
+{
+    const struct wire_message *message = admission->message;
+    uint32_t parts = message != NULL && message->type == WIRE_TXN ? message->u.txn.parts_count : 0;
+    enum err err = cn_bucket_state(core, admission->update.bucket, admission->map_version);
+    for (uint32_t i = 0; i < parts && err == ERR_OK; i++)
+        err = cn_bucket_state(core, message->u.txn.parts[i].bucket, admission->map_version);
+    return err;
+}
+
+bool cn_may_answer(struct cn_core *core, const struct cn_chain *chain,
+                   const struct cn_admission *admission, uint32_t outcome, struct origin first)
+{
+    if (outcome != ERR_OK || !cn_is_restarted_since(chain, first))
+        return true;
+    enum err err =
+        core->map_version < chain->row.version ? ERR_NOT_READY : state_of_buckets(core, admission);
+    if (err == ERR_NOT_READY)
+        core->is_beat_wanted = true;
+    if (err != ERR_OK)
+        cn_refuse(core, admission->conn, admission->request, err, NULL, NULL);
+    return err == ERR_OK;
+}
 
 static void answer_from_row(struct cn_core *core, struct cn_chain *chain,
                             const struct cn_admission *admission, const struct cn_outcome_row *row)
@@ -25,6 +51,8 @@ static void answer_from_row(struct cn_core *core, struct cn_chain *chain,
 void cn_answer_with(struct cn_core *core, struct cn_chain *chain,
                     const struct cn_admission *admission, struct cn_entry *entry)
 {
+    if (!cn_may_answer(core, chain, admission, entry->update.outcome, entry->update.origin))
+        return;
     if (entry->update.origin.lsn > chain->committed) {
         TRACE(&core->options.trace, "chain %u: duplicate (%llu, %llu) waits for %llu.%llu",
               chain->id, (unsigned long long)admission->update.session,
@@ -148,7 +176,8 @@ bool cn_session_is_new(struct cn_core *core, struct cn_chain *chain, struct cn_a
             return false;
         }
         if (is_found) {
-            answer_from_row(core, chain, admission, &row);
+            if (cn_may_answer(core, chain, admission, row.outcome, row.version))
+                answer_from_row(core, chain, admission, &row);
             return false;
         }
     }

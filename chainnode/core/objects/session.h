@@ -4,6 +4,11 @@
 
 #include "chainnode/core/objects/structs.h"
 
+/* Whether a duplicate may get the outcome that was ordered at `first`. The history that a restart
+ * gave up may have lacked that entry, and listed its bucket as empty (R37). False: it was refused.
+ */
+bool cn_may_answer(struct cn_core *core, const struct cn_chain *chain,
+                   const struct cn_admission *admission, uint32_t outcome, struct origin first);
 /* Another copy of `entry` gets its outcome, at once or when it is committed. */
 void cn_answer_with(struct cn_core *core, struct cn_chain *chain,
                     const struct cn_admission *admission, struct cn_entry *entry);

@@ -52,7 +52,7 @@ bool cn_token_is_new(struct cn_core *core, struct cn_chain *chain,
         return true;
     if (err != ERR_OK)
         cn_disk_failed(core, err);
-    else
+    else if (cn_may_answer(core, chain, admission, row.outcome, row.version))
         cn_updated(core, chain, admission->conn, admission->request, row.outcome, row.version,
                    row.current);
     return false;
