@@ -107,6 +107,14 @@ static bool is_replacing(struct world *world, uint32_t nodes)
     return false;
 }
 
+/* A start that an earlier fault has scheduled must not bring back a part of the host. */
+static void hold_down(struct world *world, uint32_t host, bool is_held)
+{
+    for (uint32_t i = 0; i < world->processes_count; i++)
+        if (is_on_host(world->processes[i], host))
+            world->processes[i]->is_held = is_held;
+}
+
 bool fault_reboot_is_calm(struct world *world)
 {
     uint32_t host = events_pick_node()->host;
@@ -114,11 +122,13 @@ bool fault_reboot_is_calm(struct world *world)
     if (nodes == 0 || is_replacing(world, nodes))
         return true;
     reboot(world, host, events_once_in(2), LONG_US);
+    hold_down(world, host, true);
     for (uint64_t end_us = world->now_us + LONG_US; world->now_us < end_us && !world->failed;) {
         world_run_until(world, world->now_us + POLL_US);
         if (is_replacing(world, nodes))
             return false;
     }
+    hold_down(world, host, false);
     world_run_until(world, world->now_us + BOOT_US);
     return true;
 }
