@@ -110,8 +110,10 @@ static void try_set_aside(struct cn_core *core, struct cn_chain *chain)
     struct wire_restart restart;
     if (aside == NULL && cn_is_ahead_of_restart(core, chain, &restart) &&
         cn_row_has_live_member(core, &chain->row) && !cn_has_share_to_give(core, chain) &&
-        cn_split_source(core, chain) == NULL && !core->is_full && make_ready(core, chain))
+        cn_split_source(core, chain) == NULL && !core->is_full && make_ready(core, chain)) {
         aside = cn_set_aside_begin(core, chain, restart);
+        cn_chain_changed(chain);
+    }
     if (aside != NULL && (aside->copy.flags & WIRE_COPY_UNREADABLE) == 0 && is_at_rest(chain))
         CN_RESCUE(core)->job = (struct cn_rescue_job){
             .kind = CN_JOB_SET_ASIDE, .from = chain->id, .to = aside->copy.number};

@@ -4,6 +4,7 @@
 #include "chainnode/core/integrity/bad_chunks.h"
 #include "chainnode/core/integrity/proof.h"
 #include "chainnode/core/replica/lineage.h"
+#include "chainnode/core/replica/set_aside_table.h"
 #include "chainnode/core/resync/structs.h"
 #include "chainnode/core/split/twin.h"
 #include "chainnode/core/state/losses.h"
@@ -35,7 +36,10 @@ static uint32_t report_flags(const struct cn_core *core, const struct cn_chain *
         flags |= WIRE_REPORT_DRAINED;
     if (chain->is_halted)
         flags |= WIRE_REPORT_HALTED;
-    if (chain->is_syncing)
+    /* R62: a replica that is being set aside is incomplete even before the job's first write. */
+    bool is_partial = chain->is_syncing ||
+                      (chain->role == CN_ROLE_NONE && cn_set_aside_moving(core, chain->id) != NULL);
+    if (is_partial)
         flags |= WIRE_REPORT_SYNCING;
     if (chain->source.is_damaged || (chain->proof.is_rotten && chain->row.joiner.node != 0))
         flags |= WIRE_REPORT_DAMAGED;
@@ -60,8 +64,8 @@ static uint32_t report_flags(const struct cn_core *core, const struct cn_chain *
     if (chain->role == CN_ROLE_NONE && chain->is_on_disk && core->features >= FEATURES_LOSSES &&
         cn_copy_splits(core, chain) < chain->row.splits)
         flags |= WIRE_REPORT_UNSPLIT;
-    if (chain->role == CN_ROLE_NONE && chain->is_complete && !chain->is_syncing &&
-        chain->is_on_disk && !chain->is_halted)
+    if (chain->role == CN_ROLE_NONE && chain->is_complete && !is_partial && chain->is_on_disk &&
+        !chain->is_halted)
         flags |= WIRE_REPORT_HOLDS;
     if (cn_twin_is_whole(core, chain))
         flags |= WIRE_REPORT_TWIN;

@@ -9,6 +9,7 @@
 #include "config_master/core/leader/lease.h"
 #include "config_master/core/leader/live.h"
 #include "config_master/core/leader/replan.h"
+#include "config_master/core/leader/rescue.h"
 
 enum { FEEDS_PER_COMMAND = 128 };
 
@@ -66,9 +67,62 @@ static bool is_heard(struct cm_core *core, uint32_t number, const struct plan_ro
     return false;
 }
 
+/* None unless the decided row is that of a restart from an intact replica. */
+static struct origin restart_position(const struct plan_row *row)
+{
+    uint32_t count = row->restarts_count;
+    return count > 0 && row->restarts[count - 1].epoch == row->epoch
+               ? row->restarts[count - 1].position
+               : (struct origin){0};
+}
+
+/* R62: a node may begin to set its replica aside for as long as its map shows a live member. A head
+ * that holds its map back (R37) still stores it. */
+static bool is_position_final(struct cm_core *core, uint32_t number)
+{
+    const struct cm_chain *chain = &core->state->chains[number];
+    if (origin_is_none(restart_position(&chain->decided)))
+        return true;
+    const struct cm_live *live = cm_live(core, chain->decided.members[0].node);
+    bool is_final = live != NULL && live->is_reported;
+    for (uint32_t i = 0; i < chain->active.members_count && is_final; i++) {
+        const struct cm_node *node = cm_state_node(core->state, chain->active.members[i].node);
+        is_final = node == NULL || live->set_aside_version >= node->version ||
+                   live->stored_map >= node->version;
+    }
+    if (!is_final)
+        core->books[number].awaits_beat = true;
+    return is_final;
+}
+
 bool cm_activation_is_due(struct cm_core *core, uint32_t chain, const struct plan_step *step)
 {
-    return fences_are_over(core, chain, step) && is_heard(core, chain, &step->row);
+    return fences_are_over(core, chain, step) && is_heard(core, chain, &step->row) &&
+           is_position_final(core, chain);
+}
+
+/* No command changes a listed restart. A second one has the same effect, as the lowest position
+ * counts. */
+uint64_t cm_activation_correct_restart(struct cm_core *core, uint32_t number)
+{
+    const struct cm_chain *chain = &core->state->chains[number];
+    const struct cm_node *node = cm_state_node(core->state, chain->decided.members[0].node);
+    struct origin position =
+        node == NULL ? (struct origin){0} : cm_rescue_position(core, node, number);
+    if (origin_compare(position, restart_position(&chain->decided)) >= 0)
+        return 0;
+    struct cm_item item = {.kind = CM_ITEM_CHAIN_RESTART};
+    item.u.chain_restart.position = position;
+    struct cm_change *change = &item.u.chain_restart.change;
+    change->kind = CM_CHANGE_DECIDE;
+    change->chain = number;
+    change->expected_epoch = chain->active.epoch;
+    change->expected_decided = chain->decided.epoch;
+    change->row = chain->decided;
+    change->row.epoch++;
+    TRACE(&core->options.trace, "restart-corrected chain=%u epoch=%llu", number,
+          (unsigned long long)change->row.epoch);
+    return cm_propose_item(core, &item);
 }
 
 /* The tail checks cursors if its row lists the restart and it knows the level. It was heard after

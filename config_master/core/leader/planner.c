@@ -229,7 +229,9 @@ static void plan_chain(struct cm_core *core, uint32_t number, struct cm_facts *f
     if (step.kind == PLAN_ACTIVATE) {
         if (!cm_activation_is_due(core, number, &step))
             return;
-        book->proposal = cm_activation_end_feeds(core, number);
+        book->proposal = cm_activation_correct_restart(core, number);
+        if (book->proposal == 0)
+            book->proposal = cm_activation_end_feeds(core, number);
         if (book->proposal != 0) {
             core->inflight++;
             return;

@@ -125,6 +125,54 @@ START_TEST(a_restart_waits_until_the_node_has_reported_its_position)
 }
 END_TEST
 
+/* The order is given while the node is silent, so it has the position of the last report. */
+static void order_restart_from_silent(uint32_t node)
+{
+    world_node(&world, node)->is_mute = true;
+    uint64_t conn = world_connect(&world, WIRE_ROLE_CLIENT, 0, 0);
+    world_admin(&world, conn, WIRE_ADMIN_CHAIN_FORGET, 0, node, "", 9);
+    ck_assert_int_eq(world_reply_err(&world), ERR_OK);
+    world_node(&world, node)->is_mute = false;
+}
+
+static void expect_restart_without_position(void)
+{
+    world_run(&world, 3000000);
+    const struct plan_row *row = world_row(&world, 0);
+    ck_assert_uint_gt(row->restarts_count, 0);
+    ck_assert(origin_is_none(row->restarts[row->restarts_count - 1].position));
+    ck_assert_uint_le(row->restarts_count, 2);
+}
+
+START_TEST(a_copy_that_became_incomplete_after_its_report_vouches_for_no_position)
+{
+    lose_the_chain();
+    world_node(&world, 3)->is_complete[0] = false;
+    order_restart_from_silent(3);
+    expect_restart_without_position();
+    world_release(&world);
+}
+END_TEST
+
+START_TEST(a_restart_waits_until_the_node_knows_that_the_replicas_are_gone)
+{
+    lose_the_chain();
+    uint32_t member = world_row(&world, 0)->members[0].node;
+    uint32_t chosen = member == 3 ? 2 : 3;
+    world_node(&world, chosen)->deaf = true;
+    world_kill(&world, member);
+    world_obituary(&world, member);
+    world_run(&world, 300000);
+    order_restart_from_silent(chosen);
+    world_run(&world, 3000000);
+    ck_assert_uint_eq(world_row(&world, 0)->restarts_count, 0);
+    world_node(&world, chosen)->is_complete[0] = false;
+    world_node(&world, chosen)->deaf = false;
+    expect_restart_without_position();
+    world_release(&world);
+}
+END_TEST
+
 START_TEST(a_corrupt_copy_vouches_for_no_position)
 {
     lose_the_chain();
@@ -354,6 +402,8 @@ SUITE_MAIN("cm_rescue", a_restart_that_cursors_cannot_show_ends_all_feeds_before
            later_rows_a_snapshot_and_a_new_leader_keep_the_position_of_the_restart,
            a_lost_history_is_discarded_by_a_record_that_names_its_restart,
            a_restart_waits_until_the_node_has_reported_its_position,
+           a_copy_that_became_incomplete_after_its_report_vouches_for_no_position,
+           a_restart_waits_until_the_node_knows_that_the_replicas_are_gone,
            a_corrupt_copy_vouches_for_no_position,
            a_copy_on_a_node_that_has_lost_values_keeps_its_position,
            a_chain_with_living_replicas_is_restarted_only_if_all_of_them_lack_records,
