@@ -8,6 +8,7 @@
 #include "chainnode/core/cn_core.h"
 #include "chainnode/core/format/coding_record.h"
 #include "chainnode/core/format/fragment_record.h"
+#include "chainnode/core/replica/group_map.h"
 #include "chainnode/core/state/keys.h"
 #include "config_master/core/state/group_table.h"
 #include "config_master/server/server.h"
@@ -196,8 +197,11 @@ static void observe_put(const struct sim_process *node, const struct kv_op *put)
 {
     if (put->family == CN_FAMILY_CHUNKS && cn_is_fragment_key(put->key)) {
         struct cn_fragment_name name = cn_fragment_name_of(put->key);
+        /* A fragment can wait for the disk until its node has lost the slot. Only a later epoch
+         * than the order's can have given the slot back. */
+        const struct wire_group *group = cn_group(sim_node_core(node), name.stripe.group);
         end_order(node, (struct wire_retired){WIRE_RETIRED_SLOT, name.stripe.group, name.slot,
-                                              UINT64_MAX});
+                                              group == NULL ? UINT64_MAX : group->epoch});
         return;
     }
     struct cn_attempt attempt;
