@@ -80,6 +80,9 @@ set_tests_properties(sim_reboot_3212205665 PROPERTIES TIMEOUT 120 LABELS sim)
 add_test(NAME sim_drains_3212205712 COMMAND catena-sim --seed 3212205712 --splits --drains --topic transactions
                                             --events restore,rollback,upgrade,recreate,corruption)
 set_tests_properties(sim_drains_3212205712 PROPERTIES TIMEOUT 120 LABELS sim)
+# A restarted chain has lost the fence of a lock whose holder still has its lease.
+add_test(NAME sim_fence_3212206220 COMMAND catena-sim --seed 3212206220 --events restart-from --coding)
+set_tests_properties(sim_fence_3212206220 PROPERTIES TIMEOUT 120 LABELS sim)
 # Promise 11: full links cost no replica.
 add_test(NAME sim_overload COMMAND catena-sim --overload --seed 1 --worlds 12)
 set_tests_properties(sim_overload PROPERTIES TIMEOUT 300 LABELS sim COST 500)

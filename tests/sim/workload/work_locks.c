@@ -36,6 +36,7 @@ struct holder {
     enum lock lock;
     struct claim *claim;
     actor_step *when_renewed;
+    uint64_t fence_called_us; /* LOCK_BUCKET: when it began to raise its fences */
     uint32_t counter;
     uint64_t value; /* of the counter: at least, while it is read; then what it is to become */
     bool has_put;   /* the ephemeral object */
@@ -194,9 +195,14 @@ static uint64_t highest_of(uint32_t counter)
 static void counter_raised(void *self, const struct cl_effect *effect)
 {
     struct holder *holder = self;
+    struct place place = topic_place(topic_key(holder->counter));
+    if (effect->result.err == ERR_FENCED && holder->lock == LOCK_BUCKET &&
+        restarted_since(place, holder->fence_called_us)) {
+        leave(holder); /* the counter's chain may have lost the fence */
+        return;
+    }
     if (gives_up(holder, effect->result.err))
         return;
-    struct place place = topic_place(topic_key(holder->counter));
     const struct claim *other = map_put(&all.raised[holder->counter], holder->value, holder->claim);
     if (other != NULL && !restarted_since(place, holder->claim->called_us))
         judge_fail(topic_world(), place, other->called_us, "counter k%u was raised to %llu twice",
@@ -255,8 +261,10 @@ static void read_counter(void *self)
 /* Its fences may have been raised after a newer holder has come and gone. */
 static void fenced(void *self, const struct cl_effect *effect)
 {
-    if (!gives_up(self, effect->result.err))
-        renew(self, read_counter);
+    struct holder *holder = self;
+    holder->fence_called_us = holder->actor.called_us;
+    if (!gives_up(holder, effect->result.err))
+        renew(holder, read_counter);
 }
 
 static void look_for_object(void *self);
