@@ -222,6 +222,20 @@ static bool is_better(const struct cn_chain *chain, const struct cn_chain *sourc
            (order < 0 || (order == 0 && !chain->is_complete));
 }
 
+/* A joiner's copy counts too, because it is stale again if the resync never begins. */
+bool cn_is_superseded(const struct cn_core *core, const struct cn_chain *chain)
+{
+    uint32_t founded = cn_chains_founded(core);
+    for (uint32_t splits = chain->row.splits; founded != 0 && splits-- > 0;) {
+        struct cn_chain *copy = cn_chain_get(core, pl_split_ancestor(founded, chain->id, splits));
+        if (copy != NULL && copy != chain && (copy->role == CN_ROLE_NONE || awaits_resync(copy)) &&
+            may_be_source(core, copy) && cn_copy_splits(core, copy) <= splits &&
+            is_better(chain, copy))
+            return true;
+    }
+    return false;
+}
+
 static bool is_to_be_made(const struct cn_core *core, const struct cn_chain *chain,
                           const struct cn_chain *source)
 {

@@ -44,6 +44,8 @@ uint32_t cn_copy_splits(const struct cn_core *core, const struct cn_chain *copy)
  * this node is about to give the share up. */
 bool cn_needs_share_of(const struct cn_core *core, const struct cn_chain *chain,
                        const struct cn_chain *source);
+/* The chain's copy is made again from an ancestor's as soon as the chain needs its share. */
+bool cn_is_superseded(const struct cn_core *core, const struct cn_chain *chain);
 /* Some chain needs its share of this stale copy. True also while the map is older than the chain's
  * row, because the rows of the other chains may be outdated too. */
 bool cn_has_share_to_give(const struct cn_core *core, const struct cn_chain *copy);

@@ -36,9 +36,12 @@ static uint32_t report_flags(const struct cn_core *core, const struct cn_chain *
         flags |= WIRE_REPORT_DRAINED;
     if (chain->is_halted)
         flags |= WIRE_REPORT_HALTED;
-    /* R62: a replica that is being set aside is incomplete even before the job's first write. */
-    bool is_partial = chain->is_syncing ||
-                      (chain->role == CN_ROLE_NONE && cn_set_aside_moving(core, chain->id) != NULL);
+    /* R62: a replica that is being set aside, or is to be copied again from its parent, is
+     * incomplete even before the job's first write. A restart must not rely on its position. */
+    bool is_partial =
+        chain->is_syncing ||
+        (chain->role == CN_ROLE_NONE && chain->is_on_disk &&
+         (cn_set_aside_moving(core, chain->id) != NULL || cn_is_superseded(core, chain)));
     if (is_partial)
         flags |= WIRE_REPORT_SYNCING;
     if (chain->source.is_damaged || (chain->proof.is_rotten && chain->row.joiner.node != 0))

@@ -10,8 +10,7 @@ static const char *name_of(unsigned i)
     return text_format(name, sizeof name, "key-%02u", i);
 }
 
-/* Node 3 has all keys in its stale replica of chain 0. Node 1 alone serves both halves. */
-static void miss_split(void)
+static void put_keys(void)
 {
     world->tells_deaths = true;
     begin_to_join();
@@ -19,6 +18,11 @@ static void miss_split(void)
     for (unsigned i = 0; i < KEYS; i++)
         put(name_of(i), "x");
     world_advance(world, SETTLE_US);
+}
+
+/* Node 3 has all keys in its stale replica of chain 0. Node 1 alone serves both halves. */
+static void miss_split(void)
+{
     world_crash(world, 3, SIZE_MAX);
     reconfigure("1");
     ck_assert(world_split_now(world));
@@ -52,6 +56,7 @@ static void assert_child_has_its_keys(void)
 
 START_TEST(the_resync_of_the_parent_keeps_the_keys_of_an_under_replicated_child)
 {
+    miss_split();
     world_advance(world, PRUNE_US);
     resync_parent();
     restart_from(1, 3);
@@ -70,6 +75,7 @@ static bool loses_child_ranges(struct world *of, const struct world_message *mes
  */
 START_TEST(an_interrupted_resync_of_the_child_begins_with_the_keys_from_the_parent)
 {
+    miss_split();
     world->are_resyncs_full = true;
     world->filter = loses_child_ranges;
     world_row_push(world, 1, "1", 3);
@@ -92,6 +98,7 @@ static void move_child(void)
 
 START_TEST(the_restart_of_the_parent_keeps_the_keys_of_an_under_replicated_child)
 {
+    miss_split();
     move_child();
     restart_from(0, 3);
     world_advance(world, PRUNE_US);
@@ -102,6 +109,7 @@ END_TEST
 
 START_TEST(setting_the_parent_aside_keeps_the_keys_of_an_under_replicated_child)
 {
+    miss_split();
     move_child();
     restart_from(0, 4);
     world_advance(world, PRUNE_US);
@@ -112,6 +120,7 @@ END_TEST
 
 START_TEST(the_keys_of_a_fully_replicated_child_are_not_copied)
 {
+    miss_split();
     world_row_push(world, 1, "1", 2);
     world_advance(world, SETTLE_US);
     world_row_push(world, 1, "12", 4);
@@ -119,6 +128,52 @@ START_TEST(the_keys_of_a_fully_replicated_child_are_not_copied)
     world_row_push(world, 1, "124", 0);
     resync_parent();
     ck_assert_uint_eq(world_rows(world, 3, CN_FAMILY_OBJECTS, 1), 0);
+}
+END_TEST
+
+/* Node 3 has prepared the child. Its last write is only in the log of the parent. */
+static void miss_prepared_split(void)
+{
+    world_prepare(world);
+    ck_assert(world_wait_prepared(world));
+    world_advance(world, SETTLE_US);
+    uint64_t last = world_put(world, 0, "last", "x");
+    world_run(world);
+    assert_outcome(world, last, ERR_OK);
+    world_crash(world, 3, 0);
+    reconfigure("1");
+    ck_assert(world_split_now(world));
+    world_row_push(world, 1, "1", 2);
+    world_advance(world, SETTLE_US);
+    world_row_push(world, 1, "12", 0);
+    world_restart(world, 3);
+    world_push_all(world);
+    world_advance(world, SETTLE_US);
+}
+
+/* The child is copied again, and is incomplete if the restart comes first. */
+START_TEST(a_prepared_child_that_is_behind_its_parent_gives_a_restart_no_position)
+{
+    miss_prepared_split();
+    ck_assert_uint_gt(world_rows(world, 3, CN_FAMILY_OBJECTS, 1), 0);
+    restart_from(1, 3);
+    ck_assert(has_alarm("LOSS_ACCEPTED"));
+    ck_assert(origin_is_none(world->rows[1].restarts[0].position));
+    assert_child_has_its_keys();
+}
+END_TEST
+
+START_TEST(a_child_that_was_copied_again_gives_a_restart_its_position)
+{
+    miss_prepared_split();
+    world_crash(world, 1, SIZE_MAX);
+    world_crash(world, 2, SIZE_MAX);
+    world_row_push(world, 1, "12", 0);
+    world_advance(world, SETTLE_US);
+    restart_from(1, 3);
+    ck_assert(!has_alarm("LOSS_ACCEPTED"));
+    ck_assert(!origin_is_none(world->rows[1].restarts[0].position));
+    assert_child_has_its_keys();
 }
 END_TEST
 
@@ -130,6 +185,8 @@ int main(void)
         the_restart_of_the_parent_keeps_the_keys_of_an_under_replicated_child,
         setting_the_parent_aside_keeps_the_keys_of_an_under_replicated_child,
         the_keys_of_a_fully_replicated_child_are_not_copied,
+        a_prepared_child_that_is_behind_its_parent_gives_a_restart_no_position,
+        a_child_that_was_copied_again_gives_a_restart_its_position,
     };
-    return fixture_run("chain_restart_splits", tests, ARRAY_COUNT(tests), miss_split);
+    return fixture_run("chain_restart_splits", tests, ARRAY_COUNT(tests), put_keys);
 }
