@@ -80,6 +80,7 @@ struct cn_rescue_job {
     uint32_t to;             /* the chain or set-aside copy that is written */
     uint32_t splits;         /* SPLIT: of `to` when the job began */
     bool is_incomplete;      /* some records or chunks were missing or unreadable */
+    bool is_merging;         /* SPLIT: `to` still has the records that it had before */
     struct content_sum seen; /* SPLIT: of all records of `from` that were read */
     unsigned step;           /* index in the order of families */
     struct cn_key cursor;    /* the first key that the phase has not finished */

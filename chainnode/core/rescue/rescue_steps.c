@@ -178,6 +178,16 @@ bool cn_job_records(struct cn_core *core, unsigned family, cn_job_visit visit,
     return walk(core, CN_RESCUE(core)->job.from, family, take_record, &work);
 }
 
+static bool has_chunk(struct cn_core *core, const struct cn_key *key)
+{
+    struct buf *chunk;
+    enum err err = kv_get(&core->kv, CN_FAMILY_CHUNKS, cn_key_slice(key), &chunk);
+    note_error(core, err == ERR_CORRUPT ? ERR_OK : err);
+    bool is_there = chunk != NULL && !slice_equal(buf_slice(chunk), cn_chunk_placeholder());
+    buf_unref(chunk);
+    return is_there;
+}
+
 /* A set-aside job finds chunks missing that it moved before a crash. Recovery notices those that
  * are really gone, and a resync replaces the corrupt ones. A split leaves a placeholder for a chunk
  * that it cannot read, and the repair fetches that from other nodes (R59). */
@@ -189,6 +199,10 @@ static void take_chunk(struct cn_core *core, struct id128 upload, uint32_t index
     struct cn_key to = cn_key_chunk(job->to, upload, index);
     struct buf *chunk;
     enum err err = kv_get(&core->kv, CN_FAMILY_CHUNKS, cn_key_slice(&from), &chunk);
+    if (job->is_merging && chunk == NULL && (err == ERR_OK || has_chunk(core, &to))) {
+        note_error(core, err); /* the source has purged the chunks of objects that it has deleted */
+        return;
+    }
     if (err == ERR_CORRUPT && job->kind == CN_JOB_SPLIT && cn_repair_is_on(core))
         chunk = buf_copy(cn_chunk_placeholder());
     if (chunk == NULL) {

@@ -15,17 +15,20 @@
 #include "chainnode/core/state/twin_state.h"
 
 /* Until the end the new copy is incomplete and has no position, so that it is begun again after a
- * crash. */
+ * crash. An older copy may have what the source cannot read. So the first pass only writes over it,
+ * and a second one replaces it if the first has read everything. */
 static void begin(struct cn_core *core, struct cn_chain *chain, struct kv_batch *batch)
 {
     struct cn_rescue_job *job = &CN_RESCUE(core)->job;
+    job->is_merging = chain->is_on_disk && !job->is_merging;
+    job->seen = (struct content_sum){0};
     cn_entries_reset(core, chain, (struct origin){0}, 0);
     cn_content_begin(core, chain);
     cn_counts_delete(chain->id, batch);
     cn_job_mark_incomplete(chain, batch);
     job->splits = chain->row.splits;
-    job->phase = CN_JOB_DELETE;
-    cn_job_rewind(job, job->to);
+    job->phase = job->is_merging ? CN_JOB_RECORDS : CN_JOB_DELETE;
+    cn_job_rewind(job, job->is_merging ? job->from : job->to);
     TRACE(&core->options.trace, "chain %u: its keys are copied from the stale copy of chain %u",
           job->to, job->from);
 }
@@ -60,13 +63,19 @@ static bool copy_record(struct cn_core *core, unsigned family, struct slice key,
     return true;
 }
 
+/* A store may end a walk early without an error (R38). */
+static bool has_read_all(const struct cn_rescue_job *job, const struct cn_chain *source)
+{
+    return !job->is_incomplete &&
+           (source->content.is_relative || content_sum_equal(&job->seen, &source->content.sum));
+}
+
 /* Without a lineage record the source may be younger than the split, and its position that of
- * another history. A store may also end a walk early without an error (R38). */
+ * another history. */
 static bool is_exact(const struct cn_rescue_job *job, const struct cn_chain *source)
 {
     return CN_LINEAGE(source)->is_known && source->is_complete && !source->is_syncing &&
-           !source->is_log_broken && !job->is_incomplete &&
-           (source->content.is_relative || content_sum_equal(&job->seen, &source->content.sum));
+           !source->is_log_broken && has_read_all(job, source);
 }
 
 static void end(struct cn_core *core, struct cn_chain *chain, const struct cn_chain *source,
@@ -130,6 +139,10 @@ void cn_stale_split_write(struct cn_core *core, struct kv_batch *batch)
             next_family(job);
         break;
     case CN_JOB_END:
+        if (job->is_merging && has_read_all(job, cn_chain_get(core, job->from))) {
+            begin(core, chain, batch);
+            break;
+        }
         end(core, chain, cn_chain_get(core, job->from), batch);
         job->phase = CN_JOB_DONE;
         break;

@@ -177,6 +177,57 @@ START_TEST(a_child_that_was_copied_again_gives_a_restart_its_position)
 }
 END_TEST
 
+static const char *key_of_child(void)
+{
+    unsigned i = 0;
+    while (world_chain_of(world, name_of(i)) != 1)
+        i++;
+    return name_of(i);
+}
+
+static void assert_child_keeps_what_the_parent_hides(enum err err)
+{
+    miss_prepared_split();
+    struct cn_key key = cn_key_object(0, WORLD_BUCKET, slice_of_text(key_of_child()));
+    world->are_disks_broken = true;
+    kv_memory_cut(world->nodes[3].store, CN_FAMILY_OBJECTS, cn_key_slice(&key), err);
+    restart_from(1, 3);
+    assert_child_has_its_keys();
+}
+
+START_TEST(a_prepared_child_keeps_the_records_that_are_corrupt_in_its_parent)
+{
+    assert_child_keeps_what_the_parent_hides(ERR_CORRUPT);
+}
+END_TEST
+
+START_TEST(a_prepared_child_keeps_the_records_that_a_scan_of_its_parent_skips)
+{
+    assert_child_keeps_what_the_parent_hides(ERR_OK);
+}
+END_TEST
+
+START_TEST(a_prepared_child_keeps_a_chunk_that_is_corrupt_in_its_parent)
+{
+    const struct id128 upload = {0, 77};
+    for (unsigned i = 0; i < KEYS; i++) {
+        world_stage(world, 0, name_of(i), upload.low + i, 0, "chunk");
+        world_run(world);
+        expect(world_publish(world, 0, name_of(i), upload.low + i, 1, 5, 5), ERR_OK);
+    }
+    miss_prepared_split();
+    world->are_disks_broken = true;
+    for (unsigned i = 0; i < KEYS; i++) {
+        struct cn_key key = cn_key_chunk(0, (struct id128){0, upload.low + i}, 0);
+        ck_assert(kv_memory_damage(world->nodes[3].store, CN_FAMILY_CHUNKS, cn_key_slice(&key)));
+    }
+    restart_from(1, 3);
+    world_advance(world, PRUNE_US);
+    ck_assert_uint_gt(world_rows(world, 3, CN_FAMILY_CHUNKS, 1), 0);
+    ck_assert(!world_view(world, 3, 1).has_bad_chunks);
+}
+END_TEST
+
 int main(void)
 {
     const TTest *tests[] = {
@@ -187,6 +238,9 @@ int main(void)
         the_keys_of_a_fully_replicated_child_are_not_copied,
         a_prepared_child_that_is_behind_its_parent_gives_a_restart_no_position,
         a_child_that_was_copied_again_gives_a_restart_its_position,
+        a_prepared_child_keeps_the_records_that_are_corrupt_in_its_parent,
+        a_prepared_child_keeps_the_records_that_a_scan_of_its_parent_skips,
+        a_prepared_child_keeps_a_chunk_that_is_corrupt_in_its_parent,
     };
     return fixture_run("chain_restart_splits", tests, ARRAY_COUNT(tests), put_keys);
 }
