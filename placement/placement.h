@@ -159,6 +159,9 @@ struct pl_space {
     const uint64_t *spare_bytes; /* the chains that move to a node add up to at most this */
     const uint64_t *chain_bytes; /* [chains], each > 0 */
     bool is_drain_only;          /* plan only moves away from nodes of weight 0 */
+    /* Whether the node with this id cannot join the chain although it has space; may be NULL. */
+    bool (*refuses)(void *context, uint32_t node, uint32_t chain);
+    void *context;
 };
 
 /* The next moves towards balance for a map whose rows are full, with the nodes that may hold

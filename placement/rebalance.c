@@ -161,10 +161,16 @@ static bool is_full(const struct work *w, uint32_t node)
     return w->space != NULL && w->spare_bytes[node] == 0;
 }
 
+static bool refuses(const struct work *w, uint32_t row_number, uint32_t node)
+{
+    return w->space != NULL && w->space->refuses != NULL && is_newcomer(w, row_number, node) &&
+           w->space->refuses(w->space->context, w->nodes[node].id, w->chain_of[row_number]);
+}
+
 static bool can_take(const struct work *w, uint32_t row_number, uint32_t to)
 {
     return w->nodes[to].weight > 0 && position_of(w, row_at(w, row_number), to) < 0 &&
-           bytes_to_copy(w, row_number, to) <= w->spare_bytes[to];
+           bytes_to_copy(w, row_number, to) <= w->spare_bytes[to] && !refuses(w, row_number, to);
 }
 
 /* May `to` replace the member `from` of the row? */

@@ -17,6 +17,7 @@
 #include "config_master/core/leader/lease.h"
 #include "config_master/core/leader/links.h"
 #include "config_master/core/leader/live.h"
+#include "config_master/core/leader/moves.h"
 #include "config_master/core/leader/publish.h"
 #include "config_master/core/leader/quotas.h"
 #include "config_master/core/leader/reach.h"
@@ -123,7 +124,8 @@ static void accept(struct cm_core *core, struct cm_conn *conn, const struct wire
         live->is_known = true;
         cm_replan_node(core, beat->node);
     }
-    cm_rescue_told(core, live, beat);
+    if (cm_rescue_told(core, live, beat))
+        cm_moves_changed(core);
     cm_quotas_told(core, live, beat);
     cm_durability_heard(core, beat);
     cm_reach_heard(core, beat);

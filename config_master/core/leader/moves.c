@@ -8,6 +8,7 @@
 #include "config_master/core/leader/live.h"
 #include "config_master/core/leader/patience.h"
 #include "config_master/core/leader/replan.h"
+#include "config_master/core/leader/rescue.h"
 #include "config_master/core/leader/space.h"
 #include "config_master/core/leader/split.h"
 #include "config_master/core/leader/topology.h"
@@ -176,6 +177,21 @@ static bool is_anybody_away(const struct cm_core *core, uint64_t calm_us)
     return false;
 }
 
+/* R62: this may last until an operator acts, and a plan that waited would hold up all others. */
+static bool refuses(void *context, uint32_t id, uint32_t chain)
+{
+    return cm_rescue_blocks(context, id, chain);
+}
+
+static bool refuses_any(struct cm_core *core, uint32_t id)
+{
+    for (uint32_t i = 0; i < core->state->chain_count; i++) {
+        if (refuses(core, id, i))
+            return true;
+    }
+    return false;
+}
+
 /* The node has a stale replica of the chain, and so needs space only for what has changed. After a
  * cancelled move it may have just a part of it. */
 static bool may_take_back(void *context, uint32_t id, uint32_t chain)
@@ -186,7 +202,7 @@ static bool may_take_back(void *context, uint32_t id, uint32_t chain)
     const struct cm_retired_copy *copy =
         node == NULL ? NULL : cm_retired_find(cm_retired_disk(core->state, node), &name);
     return copy != NULL && !copy->is_ordered && core->state->chains[chain].leaver == 0 &&
-           core->now_us >= core->books[chain].bytes_least_until_us &&
+           core->now_us >= core->books[chain].bytes_least_until_us && !refuses(core, id, chain) &&
            cm_space_spare_bytes(core, cm_live(core, id), CM_SPACE_FILL_PERCENT) > 0;
 }
 
@@ -203,18 +219,22 @@ static void plan_anew(struct cm_core *core, const struct pl_node *nodes, uint32_
     uint64_t spare_bytes[BOUND_NODES];
     uint64_t *chain_bytes = mem_calloc(chains, sizeof *chain_bytes);
     bool is_limited = false;
+    bool has_refusals = false;
     for (uint32_t i = 0; i < nodes_count; i++) {
         const struct cm_live *live = cm_live(core, nodes[i].id);
         members_max[i] = cm_space_members_max(core, live);
         spare_bytes[i] = cm_space_spare_bytes(core, live, CM_SPACE_FILL_PERCENT);
-        is_limited = is_limited || cm_space_is_limited(core, live);
+        has_refusals = has_refusals || refuses_any(core, nodes[i].id);
+        is_limited = is_limited || has_refusals || cm_space_is_limited(core, live);
     }
     for (uint32_t i = 0; i < chains; i++)
         chain_bytes[i] = cm_space_chain_bytes(core, i);
     const struct pl_space space = {.members_max = members_max,
                                    .spare_bytes = spare_bytes,
                                    .chain_bytes = chain_bytes,
-                                   .is_drain_only = !is_calm};
+                                   .is_drain_only = !is_calm,
+                                   .refuses = has_refusals ? refuses : NULL,
+                                   .context = core};
     uint32_t count =
         pl_moves(nodes, nodes_count, replicas, chains, members, is_limited ? &space : NULL,
                  moves->plan, CM_MOVES_PLANNED, &moves->left);

@@ -23,7 +23,8 @@ static uint64_t key_of(uint32_t node, uint32_t chain)
     return (uint64_t)node << 32 | chain;
 }
 
-static void note_report(struct cm_core *core, const struct wire_heartbeat *beat,
+/* Returns whether the copy has become blocked or unblocked. */
+static bool note_report(struct cm_core *core, const struct wire_heartbeat *beat,
                         const struct wire_chain_report *report)
 {
     uint64_t key = key_of(beat->node, report->chain);
@@ -43,11 +44,11 @@ static void note_report(struct cm_core *core, const struct wire_heartbeat *beat,
     uint64_t given_up_epoch = is_given_up ? copy->given_up_epoch : 0;
     mem_free(copy);
     if (report->chain >= core->state->chain_count)
-        return;
+        return false;
     if (is_blocked != was_blocked || is_newly_spare)
         cm_replan_chain(core, report->chain);
     if (!is_intact && !is_blocked && !is_given_up && !is_on_disk)
-        return;
+        return was_blocked;
     copy = mem_alloc(sizeof *copy);
     *copy = (struct stale_copy){.incarnation = beat->incarnation,
                                 .position = is_intact ? report->applied : (struct origin){0},
@@ -57,12 +58,14 @@ static void note_report(struct cm_core *core, const struct wire_heartbeat *beat,
                                 .is_unsplit = (report->flags & WIRE_REPORT_UNSPLIT) != 0,
                                 .spare_epoch = spare_epoch};
     (void)map_put(&core->stale_copies, key, copy);
+    return is_blocked != was_blocked;
 }
 
-void cm_rescue_told(struct cm_core *core, struct cm_live *live, const struct wire_heartbeat *beat)
+bool cm_rescue_told(struct cm_core *core, struct cm_live *live, const struct wire_heartbeat *beat)
 {
     if (beat->beat == 0)
-        return; /* a pulse has no news */
+        return false; /* a pulse has no news */
+    bool has_changed = (live->set_aside.flags == 0) != (beat->set_aside.flags == 0);
     if (live->set_aside.flags != beat->set_aside.flags)
         cm_replan_all(core);
     live->set_aside = beat->set_aside;
@@ -70,9 +73,10 @@ void cm_rescue_told(struct cm_core *core, struct cm_live *live, const struct wir
     if (beat->coding_count > 0 && beat->coding->is_rescued)
         live->rescued_version = beat->coding->map_version;
     if (!live->is_reported)
-        return; /* a former leader's permission may still delete a copy (R44) */
+        return has_changed; /* a former leader's permission may still delete a copy (R44) */
     for (uint32_t i = 0; i < beat->chains_count; i++)
-        note_report(core, beat, &beat->chains[i]);
+        has_changed = note_report(core, beat, &beat->chains[i]) || has_changed;
+    return has_changed;
 }
 
 void cm_rescue_give_up(struct cm_core *core, uint32_t node, uint32_t chain, uint64_t epoch)

@@ -8,7 +8,8 @@
 #include "config_master/core/leader/live.h"
 #include "config_master/core/state/cm_state.h"
 
-void cm_rescue_told(struct cm_core *core, struct cm_live *live, const struct wire_heartbeat *beat);
+/* Returns whether cm_rescue_blocks() may now answer differently for this node. */
+bool cm_rescue_told(struct cm_core *core, struct cm_live *live, const struct wire_heartbeat *beat);
 /* The node may delete its stale copy (R44), which can be gone before the next report. */
 void cm_rescue_give_up(struct cm_core *core, uint32_t node, uint32_t chain, uint64_t epoch);
 /* No registered node has objects left that the chain restarts up to this map have lost (R100). */

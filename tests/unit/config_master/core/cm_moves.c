@@ -229,6 +229,31 @@ START_TEST(a_drain_that_leaves_too_few_is_refused)
 }
 END_TEST
 
+static void block_other_chains(uint32_t node, bool is_blocked)
+{
+    for (uint32_t i = 0; i < CHAINS; i++)
+        world_node(&world, node)->is_blocked[i] =
+            is_blocked && !cm_row_has_node(world_row(&world, i), node);
+    world_run(&world, 1000000);
+}
+
+START_TEST(a_drain_avoids_a_node_that_cannot_set_its_copies_aside)
+{
+    start(5);
+    uint32_t held = held_by(5);
+    block_other_chains(5, true);
+    ck_assert_int_eq(admin(WIRE_ADMIN_NODE_DRAIN, 2, WIRE_DRAIN_BEGIN, ""), ERR_OK);
+    run_whole(30000000);
+    ck_assert_uint_eq(held_by(2), 0);
+    ck_assert_uint_eq(held_by(5), held);
+    ck_assert_ptr_nonnull(strstr(text_cstr(&world.story), "moves-done"));
+
+    block_other_chains(5, false);
+    run_whole(30000000);
+    ck_assert_uint_eq(held_by(5), CHAINS * 3 / 4);
+}
+END_TEST
+
 START_TEST(an_undrained_node_keeps_what_it_has)
 {
     start(4);
@@ -506,6 +531,7 @@ int main(void)
     tcase_add_test(tcase, few_chains_move_at_a_time_and_not_before_it_is_calm);
     tcase_add_test(tcase, a_drained_node_is_emptied_and_removed_while_it_runs);
     tcase_add_test(tcase, a_drain_that_leaves_too_few_is_refused);
+    tcase_add_test(tcase, a_drain_avoids_a_node_that_cannot_set_its_copies_aside);
     tcase_add_test(tcase, an_undrained_node_keeps_what_it_has);
     tcase_add_test(tcase, another_leader_goes_on_with_the_same_plan);
     tcase_add_test(tcase, repairs_go_first);

@@ -521,7 +521,7 @@ void world_beat(struct world *world, struct world_node *node)
     uint32_t links_count = 0;
     const struct cm_state *state = cm_core_state(world->core);
     for (uint32_t i = 0; i < WORLD_CHAINS; i++) {
-        if (node->epochs[i] == 0)
+        if (node->epochs[i] == 0 && !node->is_blocked[i])
             continue;
         uint32_t flags = joiner_is_synced(world, node, i) ? WIRE_REPORT_SYNCED : 0;
         if (node->is_drained[i] && !node->never_drains)
