@@ -83,6 +83,9 @@ set_tests_properties(sim_drains_3212205712 PROPERTIES TIMEOUT 120 LABELS sim)
 # A restarted chain has lost the fence of a lock whose holder still has its lease.
 add_test(NAME sim_fence_3212206220 COMMAND catena-sim --seed 3212206220 --events restart-from --coding)
 set_tests_properties(sim_fence_3212206220 PROPERTIES TIMEOUT 120 LABELS sim)
+# A split is due while a new leader has not applied its log, and so shows no chains.
+add_test(NAME sim_splits_3212006210 COMMAND catena-sim --seed 3212006210 --events upgrade,split,drain --coding --stops)
+set_tests_properties(sim_splits_3212006210 PROPERTIES TIMEOUT 120 LABELS sim)
 # Promise 11: full links cost no replica.
 add_test(NAME sim_overload COMMAND catena-sim --overload --seed 1 --worlds 12)
 set_tests_properties(sim_overload PROPERTIES TIMEOUT 300 LABELS sim COST 500)

@@ -168,6 +168,7 @@ void agreement_master(struct sim_process *process)
     struct world *world = process->world;
     const struct server *server = sim_master_server(process);
     const struct cm_state *state = cm_core_state(server_core(server));
+    INVARIANT(state->chain_count <= SIM_CHAINS_MAX); /* the size of the checks' tables */
     note_time(world, state->time_ms, &world->committed_ms);
     note_time(world, cm_core_running_ms(server_core(server)), &world->running_ms);
     note_identifiers(world, state);

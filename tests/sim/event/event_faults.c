@@ -84,6 +84,7 @@ static void split_answered(void *context, const struct cl_effect *done)
 {
     struct world *world = context;
     world_trace(world, "event: split: %s %s", err_name(done->result.err), done->result.text);
+    fault_split_note_answer(done->result.err);
     split_tries = done->result.err == ERR_OK ? 0 : split_tries - 1;
     if (split_tries > 0)
         world_plan(world, AGAIN_US, order_split, NULL, 0);
@@ -93,11 +94,13 @@ static void order_split(struct world *world, void *subject, uint64_t number)
 {
     (void)subject;
     (void)number;
-    if (faults.is_over || !fault_split_has_room(world))
+    if (faults.is_over || !fault_split_has_room(world)) {
         split_tries = 0;
-    else
-        events_submit((struct cl_submit){.kind = CL_OP_ADMIN, .admin_op = WIRE_ADMIN_CHAINS_SPLIT},
-                      split_answered, world);
+        return;
+    }
+    fault_split_note_order();
+    events_submit((struct cl_submit){.kind = CL_OP_ADMIN, .admin_op = WIRE_ADMIN_CHAINS_SPLIT},
+                  split_answered, world);
 }
 
 static bool begin_split(struct world *world)

@@ -6,20 +6,33 @@
 
 enum { ANSWER_US = 1500000 };
 
-static uint32_t unanswered; /* orders, each of which may still double the chains */
+/* The orders that have doubled the chains or still may. A leader's state cannot tell: it lacks the
+ * orders in flight, and a new leader may not have applied its log yet. */
+static uint32_t orders;
+
+void fault_split_note_order(void)
+{
+    orders++;
+}
+
+void fault_split_note_answer(enum err err)
+{
+    if (err != ERR_OK && err != ERR_OUTCOME_UNKNOWN)
+        orders--;
+}
 
 static void answered(void *context, const struct cl_effect *done)
 {
     struct world *world = context;
-    unanswered--;
+    fault_split_note_answer(done->result.err);
     world_trace(world, "operator: split: %s %s", err_name(done->result.err), done->result.text);
 }
 
 bool fault_split_has_room(struct world *world)
 {
     const struct cm_state *state = verify_leader_state(world);
-    return state != NULL && unanswered < SIM_CHAINS_MAX &&
-           state->chain_count << unanswered <= SIM_CHAINS_MAX / 2 && state->chains_wanted == 0;
+    return state != NULL && state->chains_wanted == 0 &&
+           world->options.chains << orders <= SIM_CHAINS_MAX / 2;
 }
 
 static void order(struct world *world, void *subject, uint64_t number)
@@ -31,7 +44,7 @@ static void order(struct world *world, void *subject, uint64_t number)
     if (fault_split_has_room(world)) {
         struct cl_submit submit = {
             .kind = CL_OP_ADMIN, .admin_op = WIRE_ADMIN_CHAINS_SPLIT, .deadline_us = ANSWER_US};
-        unanswered++;
+        fault_split_note_order();
         sim_client_submit(fault_pick(world, SIM_CLIENT), &submit, answered, world);
     }
     world_plan(world, world_draw(world, 100000, 4000000), order, NULL, 0);
@@ -41,7 +54,7 @@ static void order(struct world *world, void *subject, uint64_t number)
 void fault_splits_begin(struct world *world)
 {
     static const bool splits[17] = {[0] = true, [7] = true, [11] = true, [12] = true, [13] = true};
-    unanswered = 0;
+    orders = 0;
     if (!world->options.splits && !splits[world->options.seed % ARRAY_COUNT(splits)])
         return;
     world->may_split = true;

@@ -125,6 +125,9 @@ void fault_quotas_begin(struct world *world);
 /* fault_splits.c */
 /* False also while a split is under way, or the masters have no leader. */
 bool fault_split_has_room(struct world *world);
+/* Call these for every order to split, and for its answer. */
+void fault_split_note_order(void);
+void fault_split_note_answer(enum err err);
 void fault_splits_begin(struct world *world);
 
 /* fault_readers.c */
