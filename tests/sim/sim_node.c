@@ -282,7 +282,7 @@ static void step(struct sim_node *node, struct cn_event *event)
         return;
     event->now_us = node->process->local_us;
     event->wall_ms = process_wall_ms(node->process);
-    node->failed_reads = count_failed_reads(node);
+    node->failed_reads = count_failed_reads(node) - node->workers.fatal_reads;
     cn_core_step(node->core, event, &node->effects);
     if (world->options.check && node->steps++ % world->options.check_every == 0)
         cn_core_check(node->core);

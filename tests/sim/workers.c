@@ -1,6 +1,8 @@
 #include "tests/sim/workers.h"
 
 #include "base/contract.h"
+#include "base/features.h"
+#include "tests/sim/fault/fault_reads.h"
 
 enum { USUAL_MAX_US = 1000, SLOW_MAX_US = 300000, SLOW_ONE_IN = 40 };
 
@@ -8,6 +10,7 @@ struct task {
     struct list_node link;
     struct cn_work *work;
     uint64_t due_us;
+    uint64_t fatal_reads;
     bool has_run;
 };
 
@@ -23,6 +26,16 @@ static struct cn_work *end_task(struct task *task)
     list_remove(&task->link);
     mem_free(task);
     return work;
+}
+
+/* Below FEATURES_SUMS a node cannot report a corrupt replica, so it stops if a scan finds one. */
+static void run_task(const struct sim_process *process, struct task *task, const struct kv *kv)
+{
+    uint64_t before = fault_reads_sector_count(process);
+    cn_work_run(task->work, kv);
+    task->has_run = true;
+    if (task->work->kind == CN_WORK_SCAN && process->world->founding_level < FEATURES_SUMS)
+        task->fatal_reads = fault_reads_sector_count(process) - before;
 }
 
 void workers_init(struct workers *workers, struct sim_process *process)
@@ -47,14 +60,16 @@ void workers_submit(struct workers *workers, struct cn_work *work)
 
 struct cn_work *workers_poll(struct workers *workers, const struct kv *kv)
 {
+    workers->fatal_reads = 0;
     LIST_FOREACH (link, &workers->tasks) {
         struct task *task = CONTAINER_OF(link, struct task, link);
         if (task->due_us > workers->process->local_us)
             continue;
-        if (task->has_run)
+        if (task->has_run) {
+            workers->fatal_reads = task->fatal_reads;
             return end_task(task);
-        cn_work_run(task->work, kv);
-        task->has_run = true;
+        }
+        run_task(workers->process, task, kv);
         task->due_us = draw_due_us(workers->process);
     }
     return NULL;

@@ -10,6 +10,9 @@
 struct workers {
     struct sim_process *process;
     struct list_node tasks;
+    /* Reads of an unreadable sector by the work that the last poll returned, if they may stop the
+     * node. They count as reads of the step that takes the result. */
+    uint64_t fatal_reads;
 };
 
 void workers_init(struct workers *workers, struct sim_process *process);
