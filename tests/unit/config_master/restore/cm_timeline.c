@@ -137,6 +137,26 @@ START_TEST(masters_that_have_passed_the_nodes_version_are_found_out)
 }
 END_TEST
 
+/* The nodes would take a request for the new bucket for one of the bucket that has its id. */
+START_TEST(masters_give_no_bucket_id_before_they_have_heard_a_replica)
+{
+    begin();
+    uint64_t copy = world.index;
+    change_map();
+    cut_nodes(true);
+    world_node(&world, AWAY)->is_cut = true;
+    roll_back(copy);
+    uint64_t last_bucket = state()->last_bucket;
+    ck_assert_int_eq(admin(WIRE_ADMIN_BUCKET_CREATE, 0, 0, "same-id"), ERR_NOT_READY);
+    run_s(10);
+    ck_assert_int_eq(admin(WIRE_ADMIN_BUCKET_CREATE, 0, 0, "same-id"), ERR_NOT_READY);
+    ck_assert_uint_eq(state()->last_bucket, last_bucket);
+    ck_assert_int_eq(admin(WIRE_ADMIN_BUCKET_CREATE, 0, 0, state()->buckets[0]->name),
+                     ERR_BUCKET_EXISTS);
+    world_release(&world);
+}
+END_TEST
+
 START_TEST(a_map_without_an_id_is_judged_by_its_version)
 {
     world_init(&world);
@@ -218,6 +238,7 @@ START_TEST(a_node_that_was_away_for_more_terms_than_are_remembered_passes)
     }
     take_over_from_a_snapshot();
     ck_assert(state()->terms.count == CM_TERMS && state()->terms.floor >= version);
+    world_beat(&world, world_node(&world, 1));
     change_map();
     world_node(&world, AWAY)->is_cut = false;
     assert_serving();
@@ -346,6 +367,7 @@ START_TEST(a_restore_undoes_what_rolled_back_masters_did)
     cut_nodes(true);
     roll_back(copy);
     world_node(&world, AWAY)->is_cut = false;
+    world_beat(&world, world_node(&world, AWAY));
     ck_assert_int_eq(admin(WIRE_ADMIN_BUCKET_CREATE, 0, 0, "same-id"), ERR_OK);
     run_s(10);
     ck_assert_uint_gt(short_chains(), 0);
@@ -380,6 +402,7 @@ END_TEST
 SUITE_MAIN("cm_timeline", a_restore_undoes_what_rolled_back_masters_did,
            masters_stop_also_for_nodes_that_cannot_tell_and_stay_stopped,
            masters_that_have_passed_the_nodes_version_are_found_out,
+           masters_give_no_bucket_id_before_they_have_heard_a_replica,
            a_map_without_an_id_is_judged_by_its_version, a_leader_that_hears_no_node_takes_a_new_id,
            a_silence_without_a_command_ends_the_id_too,
            a_deposed_leader_and_a_follower_raise_no_alarm,
