@@ -10,6 +10,7 @@ enum { UPLOAD = 100, CLIENT = 7, SETTLE_US = 1000000 };
 static struct node driver;
 static struct verifier_options options;
 static char directory[256];
+static pthread_mutex_t test_runs = PTHREAD_MUTEX_INITIALIZER;
 
 void node_step(struct node *node, struct cn_event *event)
 {
@@ -17,12 +18,15 @@ void node_step(struct node *node, struct cn_event *event)
     world_event(world, 1, event);
 }
 
-/* The verifier's thread reads nothing: the world's stores are for one thread. */
+/* The verifier's thread waits here until the test ends. The world's stores are for one thread, and
+ * a read that fails would add its own damage to the status. */
 static void *open_no_view(void *context, bool has_values, struct kv *ret_kv)
 {
     (void)context;
     (void)has_values;
     (void)ret_kv;
+    (void)pthread_mutex_lock(&test_runs);
+    (void)pthread_mutex_unlock(&test_runs);
     return NULL;
 }
 
@@ -50,12 +54,14 @@ static void start_driver(void)
     driver.core = world->nodes[1].core;
     driver.kv = &world->nodes[1].kv;
     driver.transport = transport_new(&network);
+    (void)pthread_mutex_lock(&test_runs);
     driver.verifier = verifier_new(&options);
     corruption_init(&driver.corruption);
 }
 
 static void stop_driver(void)
 {
+    (void)pthread_mutex_unlock(&test_runs);
     verifier_free(driver.verifier);
     transport_free(driver.transport);
     temp_directory_remove(directory);
