@@ -100,9 +100,7 @@ void cn_slot_sum_add(struct cn_slot_sum *sum, struct slice key, size_t bytes, in
 
 void cn_slot_sum_put(const struct cn_core *core, struct kv_batch *batch, const struct cn_slot *slot)
 {
-    /* A new process must not clear the flag because it has not heard the level yet. */
-    bool is_doubted = slot->is_sum_doubted &&
-                      (core->features >= FEATURES_RETIRED || core->features == FEATURES_NONE);
+    bool is_doubted = slot->is_sum_doubted && core->stored_level >= FEATURES_RETIRED;
     uint8_t value[SUM_BYTES] = {is_doubted ? FORMAT_DOUBTED : FORMAT, slot->shape.data,
                                 slot->shape.parity};
     bytes_put_u64(value + AT_COUNT, slot->sum.count);

@@ -1,4 +1,5 @@
 /* What a holder stores, refuses, repairs and deletes (R104, R107-R109). */
+#include "base/features.h"
 #include "tests/scenario/holder/group_world.h"
 #include "tests/unit/base/suite.h"
 #include "wire/generation.h"
@@ -312,6 +313,44 @@ START_TEST(the_comparison_after_a_scrub_survives_restarts)
 }
 END_TEST
 
+static bool ignore_beat(struct world *world, uint32_t node, const struct wire_heartbeat *beat,
+                        void *context)
+{
+    (void)world;
+    (void)node;
+    (void)beat;
+    (void)context;
+    return true;
+}
+
+/* Scrubs in a new process that has no answer to a heartbeat yet. Returns the stored format. */
+static unsigned format_of_sum_after_early_scrub(uint32_t level)
+{
+    group_begin_at_level(6, level);
+    group_stop(1);
+    group.world->on_beat = ignore_beat;
+    world_start(group.world, 1);
+    tell(1, (struct cn_event){.kind = CN_EVENT_FRAGMENTS_SCRUBBED});
+    group_wait(1);
+    const struct cn_fragment_name name = {group.stripes[0]->stub.stripe, 0};
+    const struct cn_fragment_key key = cn_fragment_key(CN_SLOT_SUMS, &name, CN_SCOPE_SLOT);
+    struct buf *sum = NULL;
+    ck_assert_int_eq(
+        kv_get(&group.world->nodes[1].kv, CN_FAMILY_META, cn_fragment_key_slice(&key), &sum),
+        ERR_OK);
+    unsigned format = buf_slice(sum).data[0];
+    buf_unref(sum);
+    group_end();
+    return format;
+}
+
+START_TEST(a_new_process_flags_sums_only_if_the_level_that_it_has_stored_allows_it)
+{
+    ck_assert_uint_eq(format_of_sum_after_early_scrub(FEATURES_RETIRED - 1), 1);
+    ck_assert_uint_eq(format_of_sum_after_early_scrub(FEATURES_RETIRED), 2);
+}
+END_TEST
+
 START_TEST(a_scrub_covers_a_slot_whose_move_is_called_off)
 {
     for (unsigned is_scrubbed_first = 0; is_scrubbed_first <= 1; is_scrubbed_first++) {
@@ -490,6 +529,7 @@ SUITE_MAIN("chain_fragment_store", an_acknowledged_fragment_survives_a_power_los
            a_scrub_finds_records_that_vanished,
            a_scrub_finds_a_record_that_vanished_behind_a_running_audit,
            the_comparison_after_a_scrub_survives_restarts,
+           a_new_process_flags_sums_only_if_the_level_that_it_has_stored_allows_it,
            a_scrub_covers_a_slot_whose_move_is_called_off,
            a_comparison_is_repeated_until_every_running_sibling_has_answered,
            corruption_on_every_holder_is_repaired,

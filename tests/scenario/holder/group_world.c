@@ -1,6 +1,7 @@
 #include "tests/scenario/holder/group_world.h"
 
 #include "base/contract.h"
+#include "base/features.h"
 #include "base/hash.h"
 
 enum { GROUP_ID = 2 };
@@ -182,6 +183,11 @@ void group_wait(unsigned seconds)
 
 void group_begin(unsigned stripes)
 {
+    group_begin_at_level(stripes, FEATURES_KNOWN);
+}
+
+void group_begin_at_level(unsigned stripes, uint32_t level)
+{
     memset(&group, 0, sizeof group);
     group.info = (struct wire_group){.id = GROUP_ID,
                                      .epoch = 1,
@@ -196,6 +202,7 @@ void group_begin(unsigned stripes)
     for (unsigned i = 0; i < GROUP_STRIPES; i++)
         group.stripes[i] = encode(i);
     struct world *world = group.world = world_new(WORLD_NODES, 1);
+    world->features = level;
     world->groups = &group.info;
     world->groups_count = 1;
     world->tells_deaths = world->are_disks_broken = true;

@@ -30,6 +30,7 @@ extern struct group_world group;
 
 /* Stores the first `stripes` on all holders, and waits until they are confirmed. */
 void group_begin(unsigned stripes);
+void group_begin_at_level(unsigned stripes, uint32_t level);
 void group_end(void);
 void group_wait(unsigned seconds);
 /* Makes a new version of the map, and sends it to all nodes that listen. */
