@@ -97,26 +97,36 @@ static bool make_ready(struct cn_core *core, struct cn_chain *chain)
 static void try_split(struct cn_core *core, const struct cn_chain *chain)
 {
     struct cn_chain *source = cn_split_source(core, chain);
-    if (source != NULL && is_at_rest(chain) && make_ready(core, source))
+    if (source != NULL && !cn_is_share_stuck(core, chain, source) && is_at_rest(chain) &&
+        make_ready(core, source))
         CN_RESCUE(core)->job =
             (struct cn_rescue_job){.kind = CN_JOB_SPLIT, .from = source->id, .to = chain->id};
 }
 
 /* While the chain has no live member the copy stays in one piece: the operator may restart the
- * chain from it. Chains that were split off get their shares first. */
+ * chain from it. Chains that were split off get their shares first. Without a lineage record the
+ * copy may be a stuck share, which only a row with the restart can show. */
 static void try_set_aside(struct cn_core *core, struct cn_chain *chain)
 {
     struct cn_set_aside *aside = cn_set_aside_moving(core, chain->id);
+    const struct cn_chain *source = cn_split_source(core, chain);
     struct wire_restart restart;
+    if (source != NULL && !cn_is_share_stuck(core, chain, source))
+        return;
+    if (aside != NULL && !CN_LINEAGE(chain)->is_known &&
+        cn_restart_epoch(chain) < aside->copy.restart.epoch)
+        return;
     if (aside == NULL && cn_is_ahead_of_restart(core, chain, &restart) &&
         cn_row_has_live_member(core, &chain->row) && !cn_has_share_to_give(core, chain) &&
-        cn_split_source(core, chain) == NULL && !core->is_full && make_ready(core, chain)) {
+        !core->is_full && make_ready(core, chain)) {
         aside = cn_set_aside_begin(core, chain, restart);
         cn_chain_changed(chain);
     }
     if (aside != NULL && (aside->copy.flags & WIRE_COPY_UNREADABLE) == 0 && is_at_rest(chain))
-        CN_RESCUE(core)->job = (struct cn_rescue_job){
-            .kind = CN_JOB_SET_ASIDE, .from = chain->id, .to = aside->copy.number};
+        CN_RESCUE(core)->job = (struct cn_rescue_job){.kind = CN_JOB_SET_ASIDE,
+                                                      .from = chain->id,
+                                                      .to = aside->copy.number,
+                                                      .is_incomplete = source != NULL};
 }
 
 static void try_discard(struct cn_core *core)
@@ -153,10 +163,13 @@ static void end_job(struct cn_core *core)
     CN_RESCUE(core)->is_look_due = true;
 }
 
-static void note_blocked(const struct cn_core *core, struct cn_chain *chain)
+static void note_blocked(struct cn_core *core, struct cn_chain *chain)
 {
     const struct cn_set_aside *aside = cn_set_aside_moving(core, chain->id);
-    bool is_blocked = (aside != NULL && (aside->copy.flags & WIRE_COPY_UNREADABLE) != 0) ||
+    bool is_stuck = cn_has_stuck_share(core, chain);
+    CN_RESCUE(core)->has_stuck_share |= is_stuck;
+    bool is_blocked = is_stuck ||
+                      (aside != NULL && (aside->copy.flags & WIRE_COPY_UNREADABLE) != 0) ||
                       (core->is_full && cn_role_must_wait(core, chain, CN_ROLE_JOINER));
     if (is_blocked != chain->is_blocked)
         cn_chain_changed(chain);
@@ -172,6 +185,8 @@ static void look_at(struct cn_core *core, struct cn_chain *chain)
     if (CN_STALE_DONOR(chain)->wants_replay && is_at_rest(chain) && chain->is_complete)
         replay_for_head(core, chain);
     CN_STALE_DONOR(chain)->wants_replay = false;
+    if (CN_IS_SHARE_UNREADABLE(chain) && cn_split_source(core, chain) == NULL)
+        CN_IS_SHARE_UNREADABLE(chain) = false;
     if (rescue->job.kind == CN_JOB_NONE)
         try_split(core, chain);
     if (rescue->job.kind == CN_JOB_NONE)
@@ -194,6 +209,7 @@ void cn_rescue_look(struct cn_core *core)
         return;
     rescue->is_look_due = false;
     rescue->waiting = 0;
+    rescue->has_stuck_share = false;
     if (rescue->job.kind == CN_JOB_NONE)
         try_discard(core);
     size_t cursor = 0;

@@ -162,9 +162,16 @@ uint32_t cn_copy_splits(const struct cn_core *core, const struct cn_chain *copy)
     return splits;
 }
 
+/* What an interrupted job has left, or one that could not read all of its source. */
+static bool is_unfinished(const struct cn_chain *copy)
+{
+    return copy->is_syncing && copy->applied.lsn == 0 && !CN_LINEAGE(copy)->is_known;
+}
+
 static bool may_be_source(const struct cn_core *core, const struct cn_chain *copy)
 {
     return copy->is_on_disk && !copy->is_half && !copy->is_halted && !copy->is_undeletable &&
+           (copy->id < cn_chains_founded(core) || !is_unfinished(copy)) &&
            cn_set_aside_moving(core, copy->id) == NULL;
 }
 
@@ -215,7 +222,7 @@ static bool is_better(const struct cn_chain *chain, const struct cn_chain *sourc
     if ((chain->role != CN_ROLE_NONE && !awaits_resync(chain)) || chain->is_log_kept ||
         chain->is_half || chain->is_halted || chain->is_undeletable || CN_LINEAGE(chain)->is_known)
         return false;
-    if (!chain->is_on_disk || (chain->is_syncing && origin_is_none(chain->applied)))
+    if (!chain->is_on_disk || is_unfinished(chain))
         return true;
     int order = origin_compare(chain->applied, source->applied);
     return CN_LINEAGE(source)->is_known && source->is_complete &&
@@ -248,22 +255,50 @@ struct cn_chain *cn_split_source(const struct cn_core *core, const struct cn_cha
     return find_ancestor(core, chain, is_to_be_made);
 }
 
-bool cn_has_share_to_give(const struct cn_core *core, const struct cn_chain *copy)
+bool cn_must_read_whole_share(const struct cn_core *core, const struct cn_chain *chain,
+                              const struct cn_chain *source)
 {
-    if (copy->row.splits == 0 || !may_be_source(core, copy))
-        return false;
-    uint32_t splits = cn_copy_splits(core, copy);
-    if (splits >= copy->row.splits)
-        return false;
-    if (core->map_version < copy->row.version)
-        return true;
-    uint64_t step = (uint64_t)cn_chains_founded(core) << splits;
+    struct wire_restart restart;
+    return !cn_row_counts_on_me(core, &chain->row) && !cn_row_counts_on_me(core, &source->row) &&
+           (!cn_row_has_live_member(core, &chain->row) || is_ahead(source, &chain->row, &restart));
+}
+
+bool cn_is_share_stuck(const struct cn_core *core, const struct cn_chain *chain,
+                       const struct cn_chain *source)
+{
+    return CN_IS_SHARE_UNREADABLE(chain) && is_to_be_made(core, chain, source) &&
+           cn_must_read_whole_share(core, chain, source);
+}
+
+static bool is_unsplit_source(const struct cn_core *core, const struct cn_chain *copy)
+{
+    return copy->row.splits > 0 && may_be_source(core, copy) &&
+           cn_copy_splits(core, copy) < copy->row.splits;
+}
+
+/* Some chain that was split off since the copy was written passes the test. */
+static bool has_descendant(const struct cn_core *core, const struct cn_chain *copy,
+                           bool (*passes)(const struct cn_core *core, const struct cn_chain *chain,
+                                          const struct cn_chain *source))
+{
+    uint64_t step = (uint64_t)cn_chains_founded(core) << cn_copy_splits(core, copy);
     for (uint64_t id = copy->id + step; step != 0 && id < core->chain_count; id += step) {
         const struct cn_chain *chain = cn_chain_get(core, (uint32_t)id);
-        if (chain != NULL && is_to_be_made(core, chain, copy))
+        if (chain != NULL && passes(core, chain, copy))
             return true;
     }
     return false;
+}
+
+bool cn_has_share_to_give(const struct cn_core *core, const struct cn_chain *copy)
+{
+    return is_unsplit_source(core, copy) &&
+           (core->map_version < copy->row.version || has_descendant(core, copy, is_to_be_made));
+}
+
+bool cn_has_stuck_share(const struct cn_core *core, const struct cn_chain *copy)
+{
+    return is_unsplit_source(core, copy) && has_descendant(core, copy, cn_is_share_stuck);
 }
 
 /* ---- what waits ---- */

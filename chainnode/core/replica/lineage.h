@@ -51,6 +51,15 @@ bool cn_is_superseded(const struct cn_core *core, const struct cn_chain *chain);
 bool cn_has_share_to_give(const struct cn_core *core, const struct cn_chain *copy);
 /* The stale copy from which the chain's copy is to be made now; NULL: there is none. */
 struct cn_chain *cn_split_source(const struct cn_core *core, const struct cn_chain *chain);
+/* Records that `source` cannot read may be the last copies of the chain's keys, and neither chain
+ * needs this node in order to serve. */
+bool cn_must_read_whole_share(const struct cn_core *core, const struct cn_chain *chain,
+                              const struct cn_chain *source);
+/* The last attempt left such records unread. The chain's copy has the others, and is still to be
+ * made, so `source` stays as it is. */
+bool cn_is_share_stuck(const struct cn_core *core, const struct cn_chain *chain,
+                       const struct cn_chain *source);
+bool cn_has_stuck_share(const struct cn_core *core, const struct cn_chain *copy);
 
 /* The stale copy must be neither deleted nor left behind. */
 bool cn_stale_copy_is_needed(const struct cn_core *core, const struct cn_chain *chain);

@@ -81,6 +81,7 @@ struct cn_rescue_job {
     uint32_t splits;         /* SPLIT: of `to` when the job began */
     bool is_incomplete;      /* some records or chunks were missing or unreadable */
     bool is_merging;         /* SPLIT: `to` still has the records that it had before */
+    bool has_hidden;         /* SPLIT: `from` has records that were not read */
     struct content_sum seen; /* SPLIT: of all records of `from` that were read */
     unsigned step;           /* index in the order of families */
     struct cn_key cursor;    /* the first key that the phase has not finished */
@@ -95,6 +96,7 @@ struct cn_rescue {
     struct map set_aside; /* number -> struct cn_set_aside */
     bool is_look_due;     /* a row or a stale copy has changed */
     bool has_dirty;       /* the record of some set-aside copy has to be written */
+    bool has_stuck_share; /* see cn_is_share_stuck */
     uint32_t waiting;     /* stale copies that will be set aside */
 };
 
@@ -116,8 +118,10 @@ struct cn_chain_replica {
     struct cn_chain_integrity below;
     struct cn_lineage lineage;
     struct cn_key_log key_log;
+    bool is_share_unreadable; /* see cn_is_share_stuck; not stored, so each start tries again */
 };
 #define CN_LINEAGE(chain) (&CN_CHAIN_FLOOR(replica, chain)->lineage)
+#define CN_IS_SHARE_UNREADABLE(chain) (CN_CHAIN_FLOOR(replica, chain)->is_share_unreadable)
 #define CN_KEY_LOG(chain) (&CN_CHAIN_FLOOR(replica, chain)->key_log)
 
 #endif

@@ -99,7 +99,9 @@ static bool describe_stale(const struct cn_core *core, const struct cn_chain *ch
         return false;
     const struct cn_rescue_job *job = &CN_RESCUE(core)->job;
     struct wire_copy copy = {.number = chain->id, .chain = chain->id, .position = chain->applied};
-    if ((job->kind == CN_JOB_SPLIT && job->to == chain->id) || cn_split_source(core, chain) != NULL)
+    const struct cn_chain *source = cn_split_source(core, chain);
+    if ((job->kind == CN_JOB_SPLIT && job->to == chain->id) ||
+        (source != NULL && !cn_is_share_stuck(core, chain, source)))
         copy.state = WIRE_COPY_SPLITTING;
     else if (!chain->is_on_disk)
         return false;

@@ -36,6 +36,30 @@ void cn_job_rewind(struct cn_rescue_job *job, uint32_t chain)
     job->chunk = 0;
 }
 
+bool cn_job_has_gaps(const struct cn_chain *chain)
+{
+    return chain->lost.salvaged.count > 0 || chain->lost.is_tainted;
+}
+
+bool cn_job_has_missed(const struct cn_rescue_job *job, const struct content_sum *sum)
+{
+    return (int64_t)(sum->rows - job->seen.rows) > 0;
+}
+
+void cn_job_count(struct cn_core *core, struct wire_copy *copy, const struct cn_key *key,
+                  const struct cn_object_row *row)
+{
+    struct buf *record;
+    enum err err = kv_get(&core->kv, CN_FAMILY_OBJECTS, cn_key_slice(key), &record);
+    note_error(core, err == ERR_CORRUPT ? ERR_OK : err);
+    if (record == NULL) {
+        copy->objects++;
+        copy->bytes += row->size;
+        copy->locked += row->protection != 0 ? 1 : 0;
+    }
+    buf_unref(record);
+}
+
 void cn_job_put(struct kv_batch *batch, unsigned family, const struct cn_key *key,
                 struct slice value)
 {
@@ -210,7 +234,8 @@ static void take_chunk(struct cn_core *core, struct id128 upload, uint32_t index
             note_error(core, err == ERR_OK && job->kind == CN_JOB_SPLIT ? ERR_CORRUPT : err);
         return;
     }
-    kv_batch_put(batch, CN_FAMILY_CHUNKS, cn_key_slice(&to), slice_of(NULL, 0), chunk);
+    if (!slice_equal(buf_slice(chunk), cn_chunk_placeholder()) || !has_chunk(core, &to))
+        kv_batch_put(batch, CN_FAMILY_CHUNKS, cn_key_slice(&to), slice_of(NULL, 0), chunk);
     if (job->kind == CN_JOB_SET_ASIDE)
         kv_batch_delete(batch, CN_FAMILY_CHUNKS, cn_key_slice(&from));
     buf_unref(chunk);

@@ -3,6 +3,7 @@
 #ifndef CATENA_CHAINNODE_CORE_RESCUE_STEPS_H
 #define CATENA_CHAINNODE_CORE_RESCUE_STEPS_H
 
+#include "chainnode/core/format/rows_codec.h"
 #include "chainnode/core/replica/structs.h"
 
 /* False: the walk stops at this record. */
@@ -38,6 +39,13 @@ bool cn_job_records(struct cn_core *core, unsigned family, cn_job_visit visit,
 /* Copies from job.from the chunks that the records of job.to in one family name. A set-aside job
  * deletes each original in the same batch. */
 bool cn_job_chunks(struct cn_core *core, unsigned family, struct kv_batch *batch);
+/* The replica knows that it lacks records which its checksum covers. */
+bool cn_job_has_gaps(const struct cn_chain *chain);
+/* The job has seen fewer records than `sum` covers. */
+bool cn_job_has_missed(const struct cn_rescue_job *job, const struct content_sum *sum);
+/* Counts a record for the set-aside copy, unless an earlier attempt has put it there. */
+void cn_job_count(struct cn_core *core, struct wire_copy *copy, const struct cn_key *key,
+                  const struct cn_object_row *row);
 /* As a payload, so that the store keeps a large value outside its tables. */
 void cn_job_put(struct kv_batch *batch, unsigned family, const struct cn_key *key,
                 struct slice value);

@@ -62,6 +62,18 @@ static void put_progress(const struct cn_core *core, struct cn_set_aside *aside,
         cn_sum_row_put(batch, aside->copy.number, &row);
 }
 
+void cn_set_aside_refilled(const struct cn_core *core, const struct cn_chain *chain,
+                           struct kv_batch *batch)
+{
+    struct cn_set_aside *aside = cn_set_aside_moving(core, chain->id);
+    if (aside == NULL)
+        return;
+    aside->copy.flags &= (uint8_t)~WIRE_COPY_UNREADABLE;
+    aside->rest = chain->content.sum;
+    aside->has_rest = true;
+    put_progress(core, aside, batch);
+}
+
 static void load_rest(const struct cn_core *core, struct cn_set_aside *aside)
 {
     const struct cn_state_row state = {.committed = aside->copy.position};
@@ -119,9 +131,7 @@ static bool move_record(struct cn_core *core, unsigned family, struct slice key,
     struct cn_key moved =
         cn_key_multi(copy->number, name.bucket, name.name, (struct id128){made.epoch, made.lsn});
     cn_job_put(batch, family, &moved, value);
-    copy->objects++;
-    copy->bytes += row.size;
-    copy->locked += row.protection != 0 ? 1 : 0;
+    cn_job_count(core, copy, &moved, &row);
     return true;
 }
 
@@ -133,9 +143,9 @@ static void check_rest(struct cn_rescue_job *job, const struct cn_chain *chain,
 {
     if (job->is_incomplete || (aside->has_rest && !content_sum_equal(&job->seen, &aside->rest)))
         aside->copy.flags |= WIRE_COPY_INCOMPLETE;
-    if (job->is_incomplete || chain->lost.salvaged.count > 0 || chain->lost.is_tainted)
+    if (job->is_incomplete || cn_job_has_gaps(chain))
         aside->has_rest = false;
-    if (aside->has_rest && (int64_t)(aside->rest.rows - job->seen.rows) > 0)
+    if (aside->has_rest && cn_job_has_missed(job, &aside->rest))
         job->is_incomplete = true;
 }
 

@@ -13,6 +13,10 @@
 /* Adds the entry for a stale copy that is ahead of `restart`. */
 struct cn_set_aside *cn_set_aside_begin(struct cn_core *core, const struct cn_chain *chain,
                                         struct wire_restart restart);
+/* The chain's copy was made again from an ancestor's. If it is being set aside, that starts over.
+ */
+void cn_set_aside_refilled(const struct cn_core *core, const struct cn_chain *chain,
+                           struct kv_batch *batch);
 /* The next step of a CN_JOB_SET_ASIDE, and of a CN_JOB_DISCARD. */
 void cn_set_aside_write(struct cn_core *core, struct kv_batch *batch);
 void cn_discard_write(struct cn_core *core, struct kv_batch *batch);

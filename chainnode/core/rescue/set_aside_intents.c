@@ -5,6 +5,7 @@
 #include "chainnode/core/format/txn_record.h"
 #include "chainnode/core/objects/multipart.h"
 #include "chainnode/core/replica/structs.h"
+#include "chainnode/core/rescue/rescue_steps.h"
 #include "chainnode/core/state/keys.h"
 #include "chainnode/core/state/state.h"
 #include "placement/placement.h"
@@ -53,9 +54,7 @@ static void set_put_aside(struct cn_core *core, struct wire_copy *copy, struct o
                                      (struct id128){version.epoch, version.lsn});
     cn_version_row_put(batch, &key, &row, payload);
     buf_unref(payload);
-    copy->objects++;
-    copy->bytes += row.size;
-    copy->locked += row.protection != 0 ? 1 : 0;
+    cn_job_count(core, copy, &key, &row);
 }
 
 bool cn_set_aside_intents(struct cn_core *core, struct cn_set_aside *aside, struct slice key,

@@ -9,6 +9,8 @@
 #include "chainnode/core/replica/lineage.h"
 #include "chainnode/core/replica/structs.h"
 #include "chainnode/core/rescue/rescue_steps.h"
+#include "chainnode/core/rescue/set_aside.h"
+#include "chainnode/core/state/effects.h"
 #include "chainnode/core/state/entry.h"
 #include "chainnode/core/state/record_facts.h"
 #include "chainnode/core/state/state.h"
@@ -70,6 +72,13 @@ static bool has_read_all(const struct cn_rescue_job *job, const struct cn_chain 
            (source->content.is_relative || content_sum_equal(&job->seen, &source->content.sum));
 }
 
+/* Unlike a missing chunk or session, such records may be objects that can be read again later. */
+static bool has_hidden(const struct cn_rescue_job *job, const struct cn_chain *source)
+{
+    return job->is_incomplete || (!source->content.is_relative && !cn_job_has_gaps(source) &&
+                                  cn_job_has_missed(job, &source->content.sum));
+}
+
 /* Without a lineage record the source may be younger than the split, and its position that of
  * another history. */
 static bool is_exact(const struct cn_rescue_job *job, const struct cn_chain *source)
@@ -103,9 +112,24 @@ static void end(struct cn_core *core, struct cn_chain *chain, const struct cn_ch
         cn_lineage_put(chain, CN_LINEAGE(source)->restart_epoch, job->splits, batch);
 }
 
-static void next_family(struct cn_rescue_job *job)
+/* No lineage record and no lsn, so the copy is still to be made. The epoch says which restarts it
+ * has missed. */
+static void end_stuck(struct cn_core *core, struct cn_chain *chain, const struct cn_chain *source,
+                      struct kv_batch *batch)
+{
+    const struct cn_state_row state = {.committed.epoch = CN_LINEAGE(source)->restart_epoch,
+                                       .epoch = chain->epoch,
+                                       .is_syncing = true};
+    cn_state_row_put(batch, chain->id, &state);
+    cn_alarm(core, chain, "DAMAGED",
+             "some records of the replica from before the split cannot be read, so it is kept");
+}
+
+static void next_family(struct cn_rescue_job *job, const struct cn_chain *source)
 {
     bool is_records = job->phase == CN_JOB_RECORDS;
+    if (is_records && cn_twin_family(job->step) == CN_FAMILY_OBJECTS)
+        job->has_hidden = has_hidden(job, source);
     /* Sessions and tokens come last, and name no chunks. */
     if (cn_twin_family(++job->step) == (is_records ? CN_FAMILY_COUNT : CN_FAMILY_SESSIONS)) {
         job->phase = is_records ? CN_JOB_CHUNKS : CN_JOB_END;
@@ -118,6 +142,7 @@ void cn_stale_split_write(struct cn_core *core, struct kv_batch *batch)
 {
     struct cn_rescue_job *job = &CN_RESCUE(core)->job;
     struct cn_chain *chain = cn_chain_get(core, job->to);
+    const struct cn_chain *source = cn_chain_get(core, job->from);
     switch (job->phase) {
     case CN_JOB_BEGIN:
         begin(core, chain, batch);
@@ -130,20 +155,26 @@ void cn_stale_split_write(struct cn_core *core, struct kv_batch *batch)
         break;
     case CN_JOB_RECORDS:
         if (cn_job_records(core, cn_twin_family(job->step), copy_record, batch))
-            next_family(job);
+            next_family(job, source);
         if (cn_counts_write(core, chain, batch) != ERR_OK)
             job->is_incomplete = true;
         break;
     case CN_JOB_CHUNKS:
         if (cn_job_chunks(core, cn_twin_family(job->step), batch))
-            next_family(job);
+            next_family(job, source);
         break;
     case CN_JOB_END:
-        if (job->is_merging && has_read_all(job, cn_chain_get(core, job->from))) {
+        if (job->is_merging && has_read_all(job, source)) {
             begin(core, chain, batch);
             break;
         }
-        end(core, chain, cn_chain_get(core, job->from), batch);
+        CN_IS_SHARE_UNREADABLE(chain) =
+            job->has_hidden && cn_must_read_whole_share(core, chain, source);
+        if (CN_IS_SHARE_UNREADABLE(chain))
+            end_stuck(core, chain, source, batch);
+        else
+            end(core, chain, source, batch);
+        cn_set_aside_refilled(core, chain, batch);
         job->phase = CN_JOB_DONE;
         break;
     case CN_JOB_DONE:

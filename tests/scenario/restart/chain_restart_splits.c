@@ -1,5 +1,6 @@
 /* A replica that missed a split is repaired while the child chain is under-replicated (R62). */
 #include "chainnode/core/format/rows_codec.h"
+#include "tests/scenario/chain/lib/set_aside_copy.h"
 #include "tests/scenario/restart/restarts.h"
 
 enum { KEYS = 16, PRUNE_US = 5000000 };
@@ -228,6 +229,128 @@ START_TEST(a_prepared_child_keeps_a_chunk_that_is_corrupt_in_its_parent)
 }
 END_TEST
 
+/* From the child's last key on, so that some of its keys can be read. Returns how many it has. */
+static unsigned hide_in_parent(uint32_t node, enum err err)
+{
+    unsigned count = 0;
+    unsigned last = 0;
+    for (unsigned i = 0; i < KEYS; i++) {
+        if (world_chain_of(world, name_of(i)) != 1)
+            continue;
+        last = i;
+        count++;
+    }
+    struct cn_key key = cn_key_object(0, WORLD_BUCKET, slice_of_text(name_of(last)));
+    world->are_disks_broken = true;
+    kv_memory_cut(world->nodes[node].store, CN_FAMILY_OBJECTS, cn_key_slice(&key), err);
+    return count;
+}
+
+START_TEST(a_restart_copies_the_keys_that_the_parent_hid_while_the_child_was_down)
+{
+    miss_split();
+    (void)hide_in_parent(3, ERR_OK);
+    world_crash(world, 1, SIZE_MAX);
+    world_row_push(world, 1, "1", 0);
+    world_advance(world, SETTLE_US);
+    kv_memory_mend(world->nodes[3].store);
+    restart_from(0, 3);
+    world_advance(world, PRUNE_US);
+    restart_from(1, 3);
+    assert_child_has_its_keys();
+}
+END_TEST
+
+/* Only the stale parent on node 1 has the child's keys, and node 1 is to join the parent. */
+static void restart_child_without_its_keys(void)
+{
+    world_crash(world, 1, SIZE_MAX);
+    reconfigure("3");
+    ck_assert(world_split_now(world));
+    world_row_push(world, 0, "3", 2);
+    world_advance(world, SETTLE_US);
+    world_row_push(world, 0, "2", 0);
+    restart_from(1, 4);
+    world_row_push(world, 0, "2", 1);
+}
+
+static unsigned return_with_hidden_keys(enum err err)
+{
+    world_restart(world, 1);
+    unsigned count = hide_in_parent(1, err);
+    world_push_all(world);
+    world_advance(world, PRUNE_US);
+    ck_assert_uint_eq(aside_listed().flags, WIRE_COPY_UNREADABLE | WIRE_COPY_INCOMPLETE);
+    ck_assert_uint_eq(aside_listed().objects, count - 1);
+    ck_assert(world_view(world, 1, 0).is_blocked);
+    ck_assert(!world->rows[0].is_synced);
+    return count;
+}
+
+static void assert_joins_parent(void)
+{
+    world_row_push(world, 0, "2", 1);
+    world_push_all(world);
+    world_advance(world, PRUNE_US);
+    ck_assert(world->rows[0].is_synced);
+}
+
+static void assert_hidden_keys_are_set_aside_later(enum err err)
+{
+    restart_child_without_its_keys();
+    (void)return_with_hidden_keys(err);
+    world_crash(world, 1, SIZE_MAX);
+    kv_memory_mend(world->nodes[1].store);
+    unsigned count = return_with_hidden_keys(err);
+    world_crash(world, 1, SIZE_MAX);
+    kv_memory_mend(world->nodes[1].store);
+    world_restart(world, 1);
+    assert_joins_parent();
+    ck_assert_int_eq(aside_listed().state, WIRE_COPY_SET_ASIDE);
+    ck_assert_uint_eq(aside_listed().objects, count);
+    ck_assert_uint_eq(world_rows(world, 1, CN_FAMILY_OBJECTS, aside_listed().number), count);
+}
+
+START_TEST(lost_keys_that_a_scan_of_the_parent_skips_are_set_aside_when_they_return)
+{
+    assert_hidden_keys_are_set_aside_later(ERR_OK);
+}
+END_TEST
+
+START_TEST(lost_keys_in_a_corrupt_block_of_the_parent_are_set_aside_when_they_return)
+{
+    assert_hidden_keys_are_set_aside_later(ERR_CORRUPT);
+}
+END_TEST
+
+START_TEST(an_operator_can_give_up_lost_keys_that_the_parent_hides)
+{
+    restart_child_without_its_keys();
+    (void)return_with_hidden_keys(ERR_OK);
+    (void)expect_reply(aside_ask(aside_order(aside_listed(), WIRE_RESCUE_DISCARD)), WIRE_RESCUED);
+    kv_memory_mend(world->nodes[1].store);
+    assert_joins_parent();
+    ck_assert_uint_eq(aside_listed().number, 0);
+}
+END_TEST
+
+START_TEST(hidden_keys_do_not_block_the_parent_once_the_child_is_back)
+{
+    miss_split();
+    (void)hide_in_parent(3, ERR_OK);
+    world_crash(world, 1, SIZE_MAX);
+    world_row_push(world, 1, "1", 0);
+    world_advance(world, SETTLE_US);
+    ck_assert(world_view(world, 3, 0).is_blocked);
+    world_restart(world, 1);
+    world_row_push(world, 1, "1", 0);
+    world_row_push(world, 0, "1", 3);
+    world_advance(world, SETTLE_US);
+    ck_assert(!world_view(world, 3, 0).is_blocked);
+    ck_assert_int_eq(world_view(world, 3, 0).role, CN_ROLE_JOINER);
+}
+END_TEST
+
 int main(void)
 {
     const TTest *tests[] = {
@@ -241,6 +364,11 @@ int main(void)
         a_prepared_child_keeps_the_records_that_are_corrupt_in_its_parent,
         a_prepared_child_keeps_the_records_that_a_scan_of_its_parent_skips,
         a_prepared_child_keeps_a_chunk_that_is_corrupt_in_its_parent,
+        a_restart_copies_the_keys_that_the_parent_hid_while_the_child_was_down,
+        lost_keys_that_a_scan_of_the_parent_skips_are_set_aside_when_they_return,
+        lost_keys_in_a_corrupt_block_of_the_parent_are_set_aside_when_they_return,
+        an_operator_can_give_up_lost_keys_that_the_parent_hides,
+        hidden_keys_do_not_block_the_parent_once_the_child_is_back,
     };
     return fixture_run("chain_restart_splits", tests, ARRAY_COUNT(tests), put_keys);
 }
