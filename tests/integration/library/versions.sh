@@ -41,13 +41,15 @@ writers_count=6 nodes=1 some=20
 [ "${2:-}" != many ] || { writers_count=32 nodes="1 2 3" some=200; }
 say "$writers_count writers and deleters on one key, while nodes die"
 write() { # WRITER: notes each id that was acknowledged
-    local i=0
+    local i=0 reply
     until [ -e "$work/enough" ]; do
         i=$((i + 1))
         if [ $((i % 7)) -eq 0 ]; then
             "$catena" rm --quiet keep/hot >/dev/null 2>&1 # outcome unknown: it may be there
         else
-            echo "$1.$i" | "$catena" put --json - keep/hot 2>/dev/null | jq -r --arg value "$1.$i" '.id + " " + $value'
+            # Starting jq for each put would cost more than the put.
+            reply=$("$catena" put --json - keep/hot <<<"$1.$i" 2>/dev/null)
+            [[ ! $reply =~ \"id\":\ *\"([^\"]+)\" ]] || echo "${BASH_REMATCH[1]} $1.$i"
         fi
     done >"$work/acknowledged.$1"
 }
