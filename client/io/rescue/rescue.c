@@ -136,21 +136,17 @@ static enum catena_status look_at_original(const struct walk *walk,
     return status == CATENA_NO_KEY || status == CATENA_NO_BUCKET ? CATENA_OK : status;
 }
 
-/* If the restarted chain had the value and has it no more, it was deleted or replaced on purpose.
- * Only a lock that the restart lost outweighs that. */
+/* An absent object is wanted even if the restarted chain once had its value. It may have been
+ * deleted on purpose, but a later restart may have lost it as well (D57). */
 static enum catena_status is_wanted(const struct walk *walk, const struct wire_lost_object *object,
                                     bool *ret_wanted)
 {
     enum presence presence;
-    bool has_lock = is_locked(in_force(walk, object));
     *ret_wanted = false;
-    if (walk->options.is_superseded && !has_lock)
+    if (walk->options.is_superseded && !is_locked(in_force(walk, object)))
         return CATENA_OK;
     enum catena_status status = look_at_original(walk, object, &presence);
-    struct catena_version kept = walk->copy->restart_position;
-    bool was_kept = object->made.epoch <= kept.epoch && object->made.lsn <= kept.lsn; /* R62 */
-    *ret_wanted = presence == OTHER_META || presence == UNREADABLE ||
-                  (presence == ABSENT && (has_lock || !was_kept));
+    *ret_wanted = presence != PRESENT;
     return status;
 }
 
