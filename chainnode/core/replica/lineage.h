@@ -30,7 +30,7 @@ bool cn_row_has_live_member(const struct cn_core *core, const struct cn_row *row
  * A restart that a restore has recorded does not count: nobody has given anything up (R164). */
 bool cn_is_new_to_restart(const struct cn_core *core, const struct cn_chain *chain);
 
-/* Whether a version may be lost by that position, whose lsn can be one of an earlier epoch. */
+/* Whether a version may be missing from the log that ends at that position. */
 bool cn_is_beyond(struct origin version, struct origin position);
 /* Whether the copy may have updates that restarts of its chain lost. *ret_restart: those that it
  * has missed, as one. */

@@ -18,18 +18,11 @@
 #include "chainnode/core/types/spaces.h"
 #include "placement/placement.h"
 
-/* Such a copy lacks what that restart lost, so `recover` must not take it for a newer state of the
- * copies with lower positions. A merged restart stands for others in any earlier epoch. */
-static bool spans_restart(const struct cn_chain *chain, struct origin from)
+/* Copies of different histories may then be set aside together, and a higher position does not show
+ * that one has all that another has. So `recover` must skip none of them. */
+static bool has_several_restarts(const struct cn_row *row, struct origin since)
 {
-    for (uint32_t i = 0; i < chain->row.restarts_count; i++) {
-        uint64_t epoch = chain->row.restarts[i].epoch;
-        bool may_be_merged = i == 0 && chain->row.restarts_count == BOUND_RESTARTS;
-        uint64_t earliest = may_be_merged ? from.epoch + 1 : epoch;
-        if (from.epoch < epoch && earliest <= chain->settled.epoch)
-            return true;
-    }
-    return false;
+    return row->restarts_count > 1 && row->restarts[row->restarts_count - 2].epoch > since.epoch;
 }
 
 struct cn_set_aside *cn_set_aside_begin(struct cn_core *core, const struct cn_chain *chain,
@@ -37,7 +30,8 @@ struct cn_set_aside *cn_set_aside_begin(struct cn_core *core, const struct cn_ch
 {
     struct cn_set_aside *aside = cn_set_aside_add(core);
     bool is_complete = chain->is_complete && !chain->is_syncing && !chain->is_log_broken &&
-                       !chain->proof.is_rotten && !spans_restart(chain, restart.position);
+                       !chain->proof.is_rotten &&
+                       !has_several_restarts(&chain->row, restart.position);
     aside->copy.chain = chain->id;
     aside->copy.state = WIRE_COPY_MOVING;
     aside->copy.flags = is_complete ? 0 : WIRE_COPY_INCOMPLETE;

@@ -9,13 +9,11 @@
 #include "tests/scenario/chain/lib/world_multi.h"
 #include "tests/scenario/chain/lib/world_split.h"
 #include "tests/unit/base/suite.h"
-#include "wire/restarts.h"
 
 enum { KEPT = 40, LOST = 300, LARGE = 2, SETTLE_US = 1000000 };
 
 static struct world *world;
 static uint64_t last_upload;
-static unsigned padding; /* entries without an object, after the KEPT ones */
 
 static const char *name_of(const char *kind, unsigned i)
 {
@@ -73,11 +71,6 @@ static void begin(void)
     world_row_push(world, 0, "123", 0);
     world_advance(world, 200000);
     put_all("kept", KEPT);
-    for (; padding > 0; padding--) {
-        world_delete(world, 0, "absent");
-        if (padding % 64 == 1)
-            world_run(world);
-    }
     world_crash(world, 3, SIZE_MAX);
     world_row_push(world, 0, "12", 0);
     world_advance(world, 200000);
@@ -377,7 +370,6 @@ END_TEST
 
 START_TEST(a_second_restart_can_use_the_better_copy_and_sets_the_other_history_aside)
 {
-    padding = WIRE_UNCOMMITTED_MAX;
     with_lost_objects();
     put_all("later", 5);
     world_crash(world, 3, SIZE_MAX);
@@ -388,7 +380,7 @@ START_TEST(a_second_restart_can_use_the_better_copy_and_sets_the_other_history_a
     assert_readable("lost", LOST);
     world_restart(world, 3);
     assert_joins(0, "1", 3);
-    ck_assert_uint_eq(count_intact(3, copy_on(3, 0, 0), "later"), 5);
+    ck_assert_uint_eq(count_intact(3, copy_on(3, 0, 0), ""), KEPT + 5);
     ck_assert_uint_eq(copy_on(1, 0, 0).number, 0);
     world_free(world);
 }

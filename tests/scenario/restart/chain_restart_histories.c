@@ -7,28 +7,97 @@
 
 enum { REPAIR_US = 3000000 };
 
-/* The version of "late" is below both positions, but node 2 has never had it. */
-START_TEST(a_write_that_only_a_restart_committed_is_set_aside_when_the_chain_goes_back)
+/* The write of "late" gets as far as node `last`, and is not committed. Its successor goes on
+ * alone. Then a restart from `last` commits it. */
+static void commit_late_by_restart(uint32_t last)
 {
-    world->is_link_cut[1][2] = true;
+    world->is_link_cut[last][last + 1] = true;
     world_put_at(world, 1, 0, world->session + 1, 1, "late", "x", 0, (struct origin){0});
     world_run(world);
-    world->is_link_cut[1][2] = false;
+    world->is_link_cut[last][last + 1] = false;
     world_lose_messages(world);
-    reconfigure("2");
+    reconfigure(last == 1 ? "2" : "3");
     put("other", "y");
     world_advance(world, SETTLE_US);
-    restart_from(0, 1);
+    restart_from(0, last);
     assert_shows("late", "x");
-    world_crash(world, 1, SIZE_MAX);
-    world_restart(world, 2);
+}
+
+static void go_back_to(uint32_t node)
+{
+    world_crash(world, world->rows[0].members[0].node, SIZE_MAX);
+    world_restart(world, node);
     world_advance(world, SETTLE_US);
-    restart_from(0, 2);
-    assert_shows("late", NULL);
+    restart_from(0, node);
+}
+
+static struct wire_copy return_node_1(void)
+{
     world_restart(world, 1);
     world_advance(world, SETTLE_US);
     ck_assert_int_eq(aside_listed().state, WIRE_COPY_SET_ASIDE);
-    ck_assert_uint_eq(aside_listed().objects, 1);
+    return aside_listed();
+}
+
+/* The version of "late" is below both positions, but node 2 has never had it. */
+START_TEST(a_write_that_only_a_restart_committed_is_set_aside_when_the_chain_goes_back)
+{
+    commit_late_by_restart(1);
+    go_back_to(2);
+    assert_shows("late", NULL);
+    ck_assert_uint_eq(return_node_1().objects, 1);
+}
+END_TEST
+
+START_TEST(such_a_write_is_set_aside_when_the_two_restarts_are_merged)
+{
+    commit_late_by_restart(1);
+    go_back_to(2);
+    for (unsigned i = 1; i < BOUND_RESTARTS; i++) {
+        put("other", "z");
+        go_back_to(2);
+    }
+    assert_shows("late", NULL);
+    ck_assert_uint_eq(return_node_1().objects, 1);
+}
+END_TEST
+
+/* Node 2 never returns, so node 1 has the only copy. */
+START_TEST(such_a_write_is_set_aside_by_a_replica_that_missed_both_restarts)
+{
+    begin_to_join();
+    end_joining();
+    commit_late_by_restart(2);
+    world_crash(world, 1, SIZE_MAX);
+    go_back_to(3);
+    assert_shows("late", NULL);
+    ck_assert_uint_eq(return_node_1().objects, 1);
+}
+END_TEST
+
+/* Node 2's copy has a higher position but lacks "late". `recover` would skip node 1's after it. */
+START_TEST(a_copy_with_such_a_write_is_not_superseded_by_a_higher_position)
+{
+    begin_to_join();
+    end_joining();
+    put("kept", "k");
+    world_advance(world, SETTLE_US);
+    world_crash(world, 3, SIZE_MAX);
+    reconfigure("12");
+    commit_late_by_restart(1);
+    go_back_to(3);
+    struct wire_copy copy = return_node_1();
+    ck_assert_uint_eq(copy.objects, 1);
+    ck_assert_uint_eq(copy.flags, WIRE_COPY_INCOMPLETE);
+}
+END_TEST
+
+START_TEST(restarts_within_one_history_set_aside_only_what_they_lost)
+{
+    aside_lose_objects();
+    put("other", "y");
+    go_back_to(2);
+    (void)aside_return();
 }
 END_TEST
 
@@ -90,6 +159,10 @@ int main(void)
 {
     const TTest *tests[] = {
         a_write_that_only_a_restart_committed_is_set_aside_when_the_chain_goes_back,
+        such_a_write_is_set_aside_when_the_two_restarts_are_merged,
+        such_a_write_is_set_aside_by_a_replica_that_missed_both_restarts,
+        a_copy_with_such_a_write_is_not_superseded_by_a_higher_position,
+        restarts_within_one_history_set_aside_only_what_they_lost,
         a_snapshot_stays_damaged_when_its_restart_is_merged_with_a_harmless_one,
     };
     return fixture_run("chain_restart_histories", tests, ARRAY_COUNT(tests), snapshots_set_up);

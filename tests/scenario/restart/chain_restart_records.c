@@ -362,7 +362,10 @@ START_TEST(a_restart_from_a_higher_position_of_another_history_sets_objects_asid
 {
     aside_lose_objects();
     aside_lose_objects_again();
-    ck_assert_uint_eq(aside_return().flags, 0);
+    world_restart(world, 1);
+    world_advance(world, SETTLE_US);
+    ck_assert_int_eq(aside_listed().state, WIRE_COPY_SET_ASIDE);
+    ck_assert_uint_eq(aside_listed().objects, ASIDE_OBJECTS + 1); /* "kept" too */
 }
 END_TEST
 
@@ -383,8 +386,7 @@ static void assert_spanning_copy_is_incomplete(unsigned later_restarts)
         world_client(world, node, 1, &list);
         const struct wire_rescued *reply = &world_reply(world, list.u.rescue.request)->u.rescued;
         ck_assert_uint_eq(reply->copies_count, 1);
-        if (node == 2 || later_restarts == 1)
-            ck_assert_uint_eq(reply->copies[0].flags, node == 2 ? WIRE_COPY_INCOMPLETE : 0);
+        ck_assert_uint_eq(reply->copies[0].flags, WIRE_COPY_INCOMPLETE);
     }
 }
 

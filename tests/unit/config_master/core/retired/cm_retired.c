@@ -556,7 +556,8 @@ static void start_with_replica_at(uint32_t chain, uint64_t position)
     run_s(2);
 }
 
-/* The removed disk is turned away with its replica at 1.`spare`, and admitted at 1.`needed`. */
+/* The removed disk is turned away with its replica at 1.`spare`, unless that is 0, and admitted at
+ * 1.`needed`. */
 static void judge_by_restarts(const struct wire_restart *restarts, uint32_t count, uint64_t spare,
                               uint64_t needed)
 {
@@ -578,9 +579,11 @@ static void judge_by_restarts(const struct wire_restart *restarts, uint32_t coun
     world_become_leader(&world);
     world.on_beat = hides_replicas;
     run_s(2);
-    start_with_replica_at(chain, spare);
-    expect(world_node(&world, DRAINED)->last_text, "no repair needs its data now");
-    world_kill(&world, DRAINED);
+    if (spare != 0) {
+        start_with_replica_at(chain, spare);
+        expect(world_node(&world, DRAINED)->last_text, "no repair needs its data now");
+        world_kill(&world, DRAINED);
+    }
     start_with_replica_at(chain, needed);
     ck_assert(known() != NULL && cm_node_is_donor(state(), known()));
     buf_unref(bytes);
@@ -597,7 +600,7 @@ END_TEST
 /* The first restart committed its log. Epoch 2 of the other history may have dropped the end. */
 START_TEST(a_removed_disk_is_admitted_if_the_chain_went_back_to_another_history)
 {
-    judge_by_restarts((struct wire_restart[]){{3, {1, 200}}, {4, {2, 200}}}, 2, 199, 200);
+    judge_by_restarts((struct wire_restart[]){{3, {1, 200}}, {4, {2, 200}}}, 2, 0, 199);
 }
 END_TEST
 
