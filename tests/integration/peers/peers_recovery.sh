@@ -18,12 +18,13 @@ write_batch a || die "a PUT failed"
 
 say "certificates that are about to expire are renewed without a restart"
 start_writing a
+shortened=$EPOCHSECONDS
 for role in master node; do
     "$catena" cert issue "$role" 101 --days 20 --authority "$work/a/1/host/state" --dir "$work" -q || die "cert issue"
     cp -p "$work/$role-101.pem" "$work/a/1/host/short.pem"
     mv "$work/a/1/host/short.pem" "$work/a/1/host/$role.pem"
 done
-await a "[.certificates[] | select(.number == 101 and .until_s >= $EPOCHSECONDS + 90 * 86400)] | length == 2"
+await a "[.certificates[] | select(.number == 101 and .until_s >= $shortened + 90 * 86400)] | length == 2"
 stop_writing
 [ "$(grep -c event=process_started "$work/a.log")" = 3 ] || complain "a process was restarted"
 
