@@ -111,6 +111,8 @@ static void try_set_aside(struct cn_core *core, struct cn_chain *chain)
     struct cn_set_aside *aside = cn_set_aside_moving(core, chain->id);
     const struct cn_chain *source = cn_split_source(core, chain);
     struct wire_restart restart;
+    if (cn_awaits_policies(core, chain))
+        return;
     if (source != NULL && !cn_is_share_stuck(core, chain, source))
         return;
     if (aside != NULL && !CN_LINEAGE(chain)->is_known &&

@@ -220,6 +220,8 @@ static void install_bucket(struct cn_core *core, const struct wire_bucket_info *
         info->retention_days + info->retention_years * 365 + (info->retention_years + 3) / 4;
     bucket->history = info->history;
     bucket->coding = info->coding;
+    if (info->coding.version != 0)
+        CN_RESCUE(core)->has_policies = true;
     if (bucket->state == WIRE_BUCKET_DELETING)
         core->buckets_deleting++;
 }
@@ -232,6 +234,7 @@ static void drop_buckets(struct cn_core *core)
         mem_free(bucket);
     map_release(&core->buckets);
     core->buckets_deleting = 0;
+    CN_RESCUE(core)->has_policies = false;
 }
 
 /* ---- CONFIG ---- */

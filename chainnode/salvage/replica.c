@@ -485,6 +485,14 @@ void salvage_replicas_find(const struct salvage_store *store, struct map *by_cha
     for (uint32_t number = CN_SET_ASIDE_FIRST;
          cn_set_aside_needed_next(&store->kv, number, &copy) == ERR_OK; number = copy.number + 1)
         (void)add(store, copy.chain, copy.number, by_chain);
+    for (uint32_t number = CN_SET_ASIDE_FIRST;
+         cn_set_aside_stored_next(&store->kv, number, &copy) == ERR_OK; number = copy.number + 1) {
+        struct salvage_replica *replica = copy.state == WIRE_COPY_RECOVERED
+                                              ? add(store, copy.chain, copy.number, by_chain)
+                                              : NULL;
+        if (replica != NULL)
+            replica->is_recovered = true;
+    }
 }
 
 void salvage_replicas_free(struct map *by_chain)

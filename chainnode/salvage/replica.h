@@ -16,6 +16,7 @@ struct salvage_replica {
     uint32_t number;         /* in the keys of its store: the chain, or that of a set-aside copy */
     struct cn_state_row row; /* all zero if it is missing */
     struct cn_lineage lineage;
+    bool is_recovered; /* a set-aside copy that only supplies pieces of other objects (R102) */
 
     /* From salvage_replica_verify on. */
     bool is_verified;

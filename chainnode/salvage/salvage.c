@@ -295,6 +295,8 @@ static void walk_set_aside(struct walk *walk, size_t index)
 {
     const struct salvage_rank *rank = &walk->view.ranks[index];
     const struct salvage_replica *replica = rank->replica;
+    if (replica->is_recovered)
+        return;
     if (salvage_replica_is_set_aside(replica)) {
         walk->lost_after = (struct origin){0};
         walk->lost_before = CN_ENDED_LAST;

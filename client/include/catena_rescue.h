@@ -67,7 +67,8 @@ struct catena_recover_options {
     const char *suffix; /* of the names of the buckets that are written; NULL: "-recovered" */
     bool is_dry_run;    /* nothing is written */
     /* A newer copy of the same history was recovered, so whatever only this one has was replaced or
-     * deleted later. Only locked versions are looked for. */
+     * deleted later. Only locked versions are looked for, and erasure-coded objects that the chain
+     * cannot read. */
     bool is_superseded;
     /* May be NULL. Returns false to stop with CATENA_CANCELLED. */
     bool (*on_object)(void *context, const struct catena_lost_object *object);

@@ -131,24 +131,35 @@ bool cn_is_beyond(struct origin version, struct origin position)
     return version.epoch > position.epoch || version.lsn > position.lsn;
 }
 
-/* An incomplete copy may have records that are newer than its position. */
-static bool is_ahead(const struct cn_chain *copy, const struct cn_row *row,
-                     struct wire_restart *ret_restart)
+static struct wire_restart missed_by(const struct cn_chain *copy, const struct cn_row *row)
 {
     uint64_t known = CN_LINEAGE(copy)->restart_epoch;
-    struct wire_restart missed =
-        wire_restarts_after(row->restarts, row->restarts_count,
-                            known > copy->applied.epoch ? known : copy->applied.epoch);
-    *ret_restart = missed;
-    return missed.epoch != 0 && !PLANTED(R62_NOT_SET_ASIDE) &&
-           (copy->is_syncing || origin_compare(copy->applied, missed.position) > 0);
+    return wire_restarts_after(row->restarts, row->restarts_count,
+                               known > copy->applied.epoch ? known : copy->applied.epoch);
+}
+
+/* An incomplete copy may have records that are newer than its position. Even the oldest copy may
+ * have chunks of which the restarted chain has only outdated stubs (R102). */
+static bool is_ahead(const struct cn_core *core, const struct cn_chain *copy,
+                     const struct cn_row *row, struct wire_restart *ret_restart)
+{
+    *ret_restart = missed_by(copy, row);
+    return ret_restart->epoch != 0 && !PLANTED(R62_NOT_SET_ASIDE) &&
+           (copy->is_syncing || CN_RESCUE(core)->has_policies ||
+            origin_compare(copy->applied, ret_restart->position) > 0);
 }
 
 bool cn_is_ahead_of_restart(const struct cn_core *core, const struct cn_chain *chain,
                             struct wire_restart *ret_restart)
 {
-    return is_ahead(chain, &chain->row, ret_restart) && chain->is_on_disk &&
+    return is_ahead(core, chain, &chain->row, ret_restart) && chain->is_on_disk &&
            !cn_row_counts_on_me(core, &chain->row);
+}
+
+bool cn_awaits_policies(const struct cn_core *core, const struct cn_chain *chain)
+{
+    return core->map_version < chain->row.version && chain->is_on_disk &&
+           missed_by(chain, &chain->row).epoch != 0 && !cn_row_counts_on_me(core, &chain->row);
 }
 
 /* ---- splits ---- */
@@ -202,17 +213,18 @@ static bool is_share_at_risk(const struct cn_core *core, const struct cn_chain *
     uint32_t me = core->options.node;
     return CN_LINEAGE(source)->is_known &&
            (chain->row.joiner.node == me || source->row.joiner.node == me ||
-            cn_row_counts_on_me(core, &source->row) || is_ahead(source, &source->row, &restart));
+            cn_row_counts_on_me(core, &source->row) ||
+            is_ahead(core, source, &source->row, &restart));
 }
 
 bool cn_needs_share_of(const struct cn_core *core, const struct cn_chain *chain,
                        const struct cn_chain *source)
 {
     struct wire_restart restart;
-    return chain->row.epoch != 0 &&
-           (!cn_row_has_live_member(core, &chain->row) || is_ahead(source, &chain->row, &restart) ||
-            (chain->row.members_count < chain->row.replicas &&
-             is_share_at_risk(core, chain, source)));
+    return chain->row.epoch != 0 && (!cn_row_has_live_member(core, &chain->row) ||
+                                     is_ahead(core, source, &chain->row, &restart) ||
+                                     (chain->row.members_count < chain->row.replicas &&
+                                      is_share_at_risk(core, chain, source)));
 }
 
 /* What the chain has on this disk is replaced only if the source has all of it: it is what an
@@ -260,7 +272,8 @@ bool cn_must_read_whole_share(const struct cn_core *core, const struct cn_chain 
 {
     struct wire_restart restart;
     return !cn_row_counts_on_me(core, &chain->row) && !cn_row_counts_on_me(core, &source->row) &&
-           (!cn_row_has_live_member(core, &chain->row) || is_ahead(source, &chain->row, &restart));
+           (!cn_row_has_live_member(core, &chain->row) ||
+            is_ahead(core, source, &chain->row, &restart));
 }
 
 bool cn_is_share_stuck(const struct cn_core *core, const struct cn_chain *chain,
@@ -315,7 +328,8 @@ static bool has_work(const struct cn_core *core, const struct cn_chain *chain)
 {
     struct wire_restart restart;
     return is_in_job(core, chain) || cn_is_ahead_of_restart(core, chain, &restart) ||
-           cn_has_share_to_give(core, chain) || cn_split_source(core, chain) != NULL;
+           cn_awaits_policies(core, chain) || cn_has_share_to_give(core, chain) ||
+           cn_split_source(core, chain) != NULL;
 }
 
 /* A copy that was made from its ancestor's outlives that one. Otherwise it would be made and set

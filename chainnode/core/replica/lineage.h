@@ -32,10 +32,12 @@ bool cn_is_new_to_restart(const struct cn_core *core, const struct cn_chain *cha
 
 /* Whether a version may be missing from the log that ends at that position. */
 bool cn_is_beyond(struct origin version, struct origin position);
-/* Whether the copy may have updates that restarts of its chain lost. *ret_restart: those that it
- * has missed, as one. */
+/* Whether the copy may have updates or chunks that restarts of its chain lost. *ret_restart: those
+ * that it has missed, as one. */
 bool cn_is_ahead_of_restart(const struct cn_core *core, const struct cn_chain *chain,
                             struct wire_restart *ret_restart);
+/* The copy has missed a restart, and the map may lack coding policies from before it (R102). */
+bool cn_awaits_policies(const struct cn_core *core, const struct cn_chain *chain);
 /* The copy may have all keys that the chain had after this many splits. Without a lineage record
  * it is only known which keys are gone (R50). */
 uint32_t cn_copy_splits(const struct cn_core *core, const struct cn_chain *copy);

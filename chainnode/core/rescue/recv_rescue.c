@@ -120,6 +120,22 @@ static bool describe_stale(const struct cn_core *core, const struct cn_chain *ch
     return true;
 }
 
+/* `recover` takes only unreadable objects from a complete copy that is older than its restart
+ * (R102). A later restart, also of a child chain, may have lost any of the others. */
+static bool may_be_ahead_by_now(const struct cn_core *core, const struct cn_set_aside *aside)
+{
+    const struct wire_copy *copy = &aside->copy;
+    uint64_t step = (uint64_t)cn_chains_founded(core) << aside->splits;
+    if (origin_compare(copy->position, copy->restart.position) > 0)
+        return false;
+    for (uint64_t id = copy->chain; step != 0 && id < core->chain_count; id += step) {
+        const struct cn_chain *chain = cn_chain_get(core, (uint32_t)id);
+        if (chain != NULL && cn_restart_epoch(chain) > copy->restart.epoch)
+            return true;
+    }
+    return false;
+}
+
 static void list_copies(struct cn_core *core, const struct cn_event *event)
 {
     struct wire_copy *copies = cn_arena_alloc(core, BOUND_LIST_ITEMS * sizeof *copies);
@@ -138,6 +154,8 @@ static void list_copies(struct cn_core *core, const struct cn_event *event)
         if ((aside = map_get(&CN_RESCUE(core)->set_aside, number)) == NULL)
             continue;
         copies[count] = aside->copy;
+        if (may_be_ahead_by_now(core, aside))
+            copies[count].flags |= WIRE_COPY_INCOMPLETE;
         if (core->is_full && aside->copy.state == WIRE_COPY_MOVING)
             copies[count].flags |= WIRE_COPY_NO_SPACE;
         count++;

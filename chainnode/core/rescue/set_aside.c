@@ -1,5 +1,6 @@
 #include "chainnode/core/rescue/set_aside.h"
 
+#include "base/bytes.h"
 #include "base/features.h"
 #include "chainnode/core/chunks/attempts.h"
 #include "chainnode/core/format/rows_codec.h"
@@ -17,6 +18,8 @@
 #include "chainnode/core/state/state.h"
 #include "chainnode/core/types/spaces.h"
 #include "placement/placement.h"
+
+static const unsigned families[] = {CN_FAMILY_OBJECTS, CN_FAMILY_MULTI, CN_FAMILY_UPLOADS};
 
 /* Copies of different histories may then be set aside together, and a higher position does not show
  * that one has all that another has. So `recover` must skip none of them. */
@@ -78,15 +81,88 @@ static void load_rest(const struct cn_core *core, struct cn_set_aside *aside)
     }
 }
 
-/* R102: if chunks were decoded in the lost history, the restarted chain may have older objects only
- * as stubs whose fragments are gone. */
-static bool may_be_lost(const struct cn_core *core, const struct wire_copy *copy, uint64_t bucket,
-                        const struct cn_object_row *row)
+/* ---- what the chain may have only as stubs whose fragments are gone (R102) ---- */
+
+/* Whether the replica has been in the state from which the chain was restarted. If several restarts
+ * count, the copy is flagged as incomplete. */
+static bool has_passed_restart(const struct wire_copy *copy)
 {
-    return cn_is_beyond(row->version, copy->restart.position) ||
-           ((row->chunk_count > 0 || row->part_count > 0) &&
-            cn_coding_policy(core, bucket).version != 0 &&
-            cn_has_decoded_since(&core->kv, copy->chain, copy->restart.position));
+    return (copy->flags & WIRE_COPY_INCOMPLETE) == 0 && !origin_is_none(copy->restart.position) &&
+           origin_compare(copy->position, copy->restart.position) >= 0;
+}
+
+/* Whether a run from before the restart is being decoded, or a replay has kept its chunks (R101).
+ * Also true if that cannot be read. */
+static bool has_bytes_of_run(const struct kv *kv, const struct wire_copy *copy, struct id128 upload)
+{
+    struct cn_chunk_name name = {copy->chain, upload, 0};
+    struct kv_scan runs = cn_attempts_scan(kv, CN_CODING_CODED, name);
+    struct cn_attempt attempt;
+    struct cn_coding_value value;
+    struct wire_stub stub;
+    bool has_bytes = false;
+    while (!has_bytes && cn_attempts_next(&runs, &attempt)) {
+        name.index = attempt.first;
+        has_bytes = origin_compare(attempt.begun, copy->restart.position) <= 0 &&
+                    (!cn_coding_record_decode(runs.value, &value, NULL) || value.is_decoding ||
+                     cn_chunk_form_of(kv, name, &stub) != CN_CHUNK_STUB);
+    }
+    return kv_scan_end(&runs) != ERR_OK || has_bytes;
+}
+
+/* The chunks stay only where the chain has their bytes or the same stubs. A record that shows a
+ * version has to go with it, so its value counts although it owns no chunks. */
+static bool may_have_only_chunks(const struct cn_core *core, const struct wire_copy *copy,
+                                 uint64_t bucket, const struct cn_object_row *row,
+                                 struct slice payload)
+{
+    if ((row->chunk_count == 0 && row->part_count == 0) ||
+        cn_coding_policy(core, bucket).version == 0)
+        return false;
+    if (!has_passed_restart(copy) ||
+        cn_has_decoded_since(&core->kv, copy->chain, copy->restart.position))
+        return true;
+    struct cn_references references = {.single = {row->upload, row->chunk_count},
+                                       .manifest = wire_manifest_of(payload),
+                                       .has_manifest = row->part_count != 0};
+    struct cn_reference reference;
+    while (cn_references_next(&references, &reference))
+        if (has_bytes_of_run(&core->kv, copy, reference.upload))
+            return true;
+    return false;
+}
+
+/* A part or an open upload may have become an object, and have been coded. Only a salvage finds
+ * that object's chunks here. They count as bytes of the copy, but not as an object. */
+static bool move_upload(struct cn_core *core, struct cn_set_aside *aside, unsigned family,
+                        struct slice key, struct slice value, struct kv_batch *batch)
+{
+    struct cn_upload_row upload = {0};
+    struct cn_multi_key name;
+    struct cn_part part;
+    if (family == CN_FAMILY_UPLOADS)
+        (void)cn_upload_row_decode(value, &upload);
+    else if (cn_multi_key_decode(key, &name) && name.number != 0 &&
+             cn_part_row_decode(value, &part))
+        upload = (struct cn_upload_row){.bucket = name.bucket, .bytes = part.part.size};
+    if (upload.bytes == 0 || cn_coding_policy(core, upload.bucket).version == 0 ||
+        has_passed_restart(&aside->copy))
+        return false;
+    struct cn_key moved = CN_RESCUE(core)->job.cursor;
+    bytes_put_u32(moved.bytes, aside->copy.number);
+    kv_batch_delete(batch, family, key);
+    cn_job_put(batch, family, &moved, value);
+    aside->copy.bytes += upload.bytes;
+    return true;
+}
+
+/* ---- the job ---- */
+
+static void note_moved(struct cn_core *core, struct cn_set_aside *aside,
+                       const struct content_sum *sum)
+{
+    content_sum_subtract(&CN_RESCUE(core)->job.seen, sum);
+    content_sum_subtract(&aside->rest, sum);
 }
 
 /* Locks and change feeds are not objects, and stay. A record that only shows the newest version is
@@ -99,26 +175,30 @@ static bool move_record(struct cn_core *core, unsigned family, struct slice key,
     struct cn_object_key name;
     struct cn_object_row row;
     struct cn_row_facts facts;
-    struct content_sum sum;
+    struct content_sum sum = {0};
     bool is_of = false;
-    if (!cn_row_sum(core->content_seed, family, key, value, &facts, &sum))
+    if (cn_is_summed(family) && !cn_row_sum(core->content_seed, family, key, value, &facts, &sum))
         return false;
     content_sum_add(&CN_RESCUE(core)->job.seen, &sum);
-    if (family != CN_FAMILY_OBJECTS)
+    if (!cn_record_is_of(core, copy->chain, aside->splits, family, key, value, &is_of))
+        return false;
+    if (family != CN_FAMILY_OBJECTS) {
+        if (is_of && move_upload(core, aside, family, key, value, batch))
+            note_moved(core, aside, &sum);
         return true;
-    if (!cn_object_key_decode(key, &name) || !cn_object_row_decode(value, &row) ||
-        !cn_record_is_of(core, copy->chain, aside->splits, family, key, value, &is_of))
+    }
+    if (!cn_object_key_decode(key, &name) || !cn_object_row_decode(value, &row))
         return false;
     bool is_txn = name.bucket == CN_TXN_BUCKET;
-    if (!is_of || (cn_space_of(name.bucket) != CN_SPACE_OBJECTS && !is_txn) ||
-        !may_be_lost(core, copy, name.bucket, &row))
-        return true;
     struct slice payload = slice_of(value.data + row.value_offset, value.length - row.value_offset);
+    if (!is_of || (cn_space_of(name.bucket) != CN_SPACE_OBJECTS && !is_txn) ||
+        (!cn_is_beyond(row.version, copy->restart.position) &&
+         !may_have_only_chunks(core, copy, name.bucket, &row, payload)))
+        return true;
     if (is_txn && !cn_set_aside_intents(core, aside, name.name, row.version, payload, batch))
         return false;
     kv_batch_delete(batch, family, key);
-    content_sum_subtract(&CN_RESCUE(core)->job.seen, &sum);
-    content_sum_subtract(&aside->rest, &sum);
+    note_moved(core, aside, &sum);
     if (is_txn || (row.kind & CN_VERSION_SHOWN) != 0)
         return true;
     struct origin made = row.kind != 0 ? row.made : row.version;
@@ -143,21 +223,39 @@ static void check_rest(struct cn_rescue_job *job, const struct cn_chain *chain,
         job->is_incomplete = true;
 }
 
-/* The unfinished multipart uploads are read only for the checksum. */
+/* Open uploads are in no checksum, so they are read only where they may have to be moved. */
+static bool next_family(struct cn_core *core, const struct cn_set_aside *aside)
+{
+    unsigned step = ++CN_RESCUE(core)->job.step;
+    return step < ARRAY_COUNT(families) &&
+           (families[step] != CN_FAMILY_UPLOADS ||
+            (CN_RESCUE(core)->has_policies && !has_passed_restart(&aside->copy)));
+}
+
 static void move_records(struct cn_core *core, const struct cn_chain *chain,
                          struct cn_set_aside *aside, struct kv_batch *batch)
 {
     struct cn_rescue_job *job = &CN_RESCUE(core)->job;
-    if (!cn_job_records(core, job->step == 0 ? CN_FAMILY_OBJECTS : CN_FAMILY_MULTI, move_record,
-                        batch))
+    if (!cn_job_records(core, families[job->step], move_record, batch))
         return;
-    if (job->step++ == 0) {
+    if (next_family(core, aside)) {
         cn_job_rewind(job, job->from);
         return;
     }
     check_rest(job, chain, aside);
     job->phase = CN_JOB_CHUNKS;
+    job->step = 0;
     cn_job_rewind(job, job->to);
+}
+
+static void move_chunks(struct cn_core *core, struct kv_batch *batch)
+{
+    struct cn_rescue_job *job = &CN_RESCUE(core)->job;
+    if (!cn_job_chunks(core, families[job->step], batch))
+        return;
+    cn_job_rewind(job, job->to);
+    if (++job->step == ARRAY_COUNT(families))
+        job->phase = CN_JOB_END;
 }
 
 /* Records that could not be read stay where they are, so the chain takes no role on this node. */
@@ -172,7 +270,7 @@ static void end(struct cn_core *core, struct cn_chain *chain, struct cn_set_asid
         return;
     }
     cn_lineage_put(chain, aside->copy.restart.epoch, aside->splits, batch);
-    if (aside->copy.objects == 0) {
+    if (aside->copy.objects == 0 && aside->copy.bytes == 0) {
         cn_set_aside_remove(core, aside, batch);
         return;
     }
@@ -201,8 +299,7 @@ void cn_set_aside_write(struct cn_core *core, struct kv_batch *batch)
         put_progress(core, aside, batch);
         break;
     case CN_JOB_CHUNKS:
-        if (cn_job_chunks(core, CN_FAMILY_OBJECTS, batch))
-            job->phase = CN_JOB_END;
+        move_chunks(core, batch);
         break;
     case CN_JOB_END:
         end(core, chain, aside, batch);

@@ -1,5 +1,6 @@
 /* Sets aside what a stale copy has beyond the position from which its chain was restarted (R62),
- * and deletes a set-aside copy that an operator has discarded.
+ * and the chunks of which that chain may have only outdated stubs (R102). Deletes a set-aside copy
+ * that an operator has discarded.
  *
  * Objects are moved, not copied, so the job needs almost no space. Each batch deletes only what it
  * also writes, and records go before their chunks: after a crash the job simply begins again. What

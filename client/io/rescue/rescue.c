@@ -130,23 +130,36 @@ static enum catena_status look_at_original(const struct walk *walk,
                                 covers(catena_info_protection(&info), in_force(walk, object))
                             ? PRESENT
                             : OTHER_META;
+    bool may_begin_with_it =
+        status == CATENA_OK && info.size > object->size && catena_info_is_appended(&info);
     catena_info_release(&info);
-    if (*ret_presence == PRESENT && walk->may_be_coded && !is_readable(walk, object, id))
+    if ((*ret_presence != ABSENT || may_begin_with_it) && walk->may_be_coded &&
+        !is_readable(walk, object, id))
         *ret_presence = UNREADABLE;
     return status == CATENA_NO_KEY || status == CATENA_NO_BUCKET ? CATENA_OK : status;
 }
 
+/* Such a copy was set aside only for its chunks (R102): the chain has all its updates. */
+static bool is_behind_restart(const struct catena_copy *copy)
+{
+    return !copy->is_incomplete &&
+           origin_compare(origin_of(copy->position), origin_of(copy->restart_position)) <= 0;
+}
+
 /* An absent object is wanted even if the restarted chain once had its value. It may have been
- * deleted on purpose, but a later restart may have lost it as well (D57). */
+ * deleted on purpose, but a later restart may have lost it as well (D57). What the chain cannot
+ * read is wanted from any copy, because a newer one may have deleted it. */
 static enum catena_status is_wanted(const struct walk *walk, const struct wire_lost_object *object,
                                     bool *ret_wanted)
 {
     enum presence presence;
+    bool has_lock = is_locked(in_force(walk, object));
+    bool is_outdated = (walk->options.is_superseded && !has_lock) || is_behind_restart(walk->copy);
     *ret_wanted = false;
-    if (walk->options.is_superseded && !is_locked(in_force(walk, object)))
+    if (is_outdated && !walk->may_be_coded)
         return CATENA_OK;
     enum catena_status status = look_at_original(walk, object, &presence);
-    *ret_wanted = presence != PRESENT;
+    *ret_wanted = presence == UNREADABLE || (presence != PRESENT && !is_outdated);
     return status;
 }
 

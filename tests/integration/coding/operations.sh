@@ -253,4 +253,40 @@ case_rescue_reshaped() {
     for file in "$work"/in/*; do eventually "${file##*/} is readable or recovered" is_somewhere "$file"; done
 }
 
+# Sets $stale to a replica, which is replaced and stays down.
+replace_replica() {
+    read -r stale _ <<<"$(chain_nodes .)"
+    stop "node-$stale"
+    expect "node $stale is replaced" "([.chains[0].members[] | select(.role != \"joiner\")] | length == 3) and
+        all(.chains[0].members[], .coding.groups[]?.slots[]; .node != $stale)"
+}
+
+# The fragments were deleted with the objects, so only a replica from before coding has their bytes.
+case_rescue_older() {
+    local older name
+    mkdir "$work/lost"
+    new_cluster 5 1
+    must admin set rebalance off
+    must admin set replace-after 1
+    for name in deleted grown intact replaced; do write "$name" 300001; done
+    replace_replica
+    older=$stale
+    must append "$work/in/intact-1" data/grown-1
+    cp "$work"/in/{deleted,grown}-1 "$work/lost"
+    cat "$work/in/intact-1" >>"$work/in/grown-1"
+    write replaced 300002
+    code 2+1
+    replace_replica
+    must admin set replace-after 300
+    remove "$work"/in/{deleted,grown,replaced}-1
+    all_coded 2+1
+    restart_from_stale
+    nodes_up "$older"
+    expect "node $older has set objects aside" ".alarms | test(\"node [0-9, ]*${older}[0-9, ]*: objects that\")"
+    must admin recover --timeout 2
+    must cp -r catena:data-recovered "$work/recovered"
+    diff -r "$work/lost" "$work/recovered" || complain "the recovered objects differ"
+    must admin discard all --yes
+}
+
 run_case "$2"

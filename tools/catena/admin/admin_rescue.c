@@ -171,9 +171,12 @@ static bool is_before(struct catena_version a, struct catena_version b)
     return a.epoch != b.epoch ? a.epoch < b.epoch : a.lsn < b.lsn;
 }
 
-/* Some copy of the same history that goes at least as far has been recovered completely. */
+/* Some copy of the same history that goes at least as far has been recovered completely. A copy
+ * from before the restart has only chunks to offer, for which no other copy stands (R102). */
 static bool is_superseded(const struct catena_copies *copies, const struct catena_copy *copy)
 {
+    if (!is_before(copy->restart_position, copy->position))
+        return false;
     for (size_t i = 0; i < copies->count && !copy->is_incomplete; i++) {
         const struct catena_copy *other = &copies->items[i];
         if (other->chain == copy->chain && other->state == CATENA_COPY_RECOVERED &&
