@@ -93,6 +93,15 @@ static bool has_key(const struct kv *kv, unsigned family, struct slice key)
     return is_there;
 }
 
+static bool is_released(const struct kv *kv, const struct row *row)
+{
+    struct cn_chunk_name chunk;
+    if (row->family != CN_FAMILY_CHUNKS || !cn_chunk_name_of(row->key, &chunk))
+        return false;
+    struct cn_key purge = cn_key_upload(chunk.chain, chunk.upload);
+    return has_key(kv, CN_FAMILY_PURGE, cn_key_slice(&purge));
+}
+
 static void note_margin(const struct trial *trial, const struct row *row, enum margin margin)
 {
     all.counts.referenced += margin != MARGIN_NOT_NEEDED;
@@ -164,8 +173,27 @@ static bool is_ahead_of(const struct restart *restart, struct origin version)
     return version.epoch < restart->epoch && origin_compare(version, restart->position) > 0;
 }
 
+/* R102. What the replica itself has released, and what a deleted bucket had, a client gave up. */
+static void search_only_chunks(const struct sim_process *node, const struct kv *kv, uint32_t chain)
+{
+    struct survey survey;
+    struct cn_key from = cn_key_chain(chain);
+    struct cn_key to = cn_key_chain(chain + 1);
+    struct kv_scan chunks =
+        kv_scan_begin(kv, CN_FAMILY_CHUNKS, cn_key_slice(&from), cn_key_slice(&to));
+    survey_init(&survey, node);
+    survey.buckets = verify_leader_state(node->world);
+    while (survey.buckets != NULL && kv_scan_next(&chunks)) {
+        const struct row row = {CN_FAMILY_CHUNKS, chunks.key, chunks.value};
+        if (!is_released(kv, &row) && survey_has_outdated_stub(&survey, chain, &row))
+            fail(node, &row, "of which the chain has an outdated stub, and does not set it aside");
+    }
+    survey_release(&survey);
+    (void)kv_scan_end(&chunks);
+}
+
 /* R62: before a replica that has missed restarts is overwritten or deleted, it has to be empty of
- * the objects that the chain lacks after the latest one. */
+ * the objects and chunks that the chain lacks after the latest one. */
 static void search_lost_history(const struct sim_process *node, uint32_t chain,
                                 const struct restart *own, const struct restart *latest)
 {
@@ -188,6 +216,7 @@ static void search_lost_history(const struct sim_process *node, uint32_t chain,
                  "which a restart has lost, instead of setting it aside");
     }
     (void)kv_scan_end(&records);
+    search_only_chunks(node, &kv, chain);
     kv_memory_free(disk);
 }
 
@@ -251,12 +280,8 @@ static bool follows_log(const struct trial *trial, uint32_t chain, const struct 
 {
     struct cn_state_row before;
     struct cn_state_row after;
-    struct cn_chunk_name chunk;
-    if (row->family == CN_FAMILY_CHUNKS && cn_chunk_name_of(row->key, &chunk)) {
-        struct cn_key purge = cn_key_upload(chain, chunk.upload);
-        if (has_key(&trial->before, CN_FAMILY_PURGE, cn_key_slice(&purge)))
-            return true;
-    }
+    if (is_released(&trial->before, row))
+        return true;
     return read_state(&trial->before, chain, &before) && read_state(&trial->after, chain, &after) &&
            origin_compare(after.committed, before.committed) > 0;
 }
@@ -278,21 +303,6 @@ static bool is_moved_aside(const struct trial *trial, const struct row *row)
         buf_unref(value);
     }
     return is_moved;
-}
-
-static void observe_set_aside_chunks(const struct sim_process *node, const struct kv_batch *batch)
-{
-    for (size_t i = 0; i < batch->count; i++) {
-        const struct kv_op *op = &batch->ops[i];
-        struct cn_chunk_name name;
-        if (op->kind != KV_OP_PUT || op->family != CN_FAMILY_CHUNKS ||
-            !cn_chunk_name_of(op->key, &name) || !is_set_aside_key(op->key))
-            continue;
-        struct buf *value = kv_memory_value_of(op);
-        if (margin_is_chunk(buf_slice(value)))
-            losses_note_set_aside(node, op->key);
-        buf_unref(value);
-    }
 }
 
 /* These hold nothing of their own: the record that shows the newest version (R53), and that of a
@@ -425,10 +435,8 @@ void deletions_judge(const struct sim_process *node, const struct kv_batch *batc
     orders_observe_batch(node, batch);
     losses_observe_batch(node, batch);
     histories_observe_batch(node, batch);
-    if (restarts_count() > 0) {
+    if (restarts_count() > 0)
         watch_roles(node);
-        observe_set_aside_chunks(node, batch);
-    }
     size_t first = 0;
     while (first < batch->count && !is_to_be_judged(node, &batch->ops[first]))
         first++;

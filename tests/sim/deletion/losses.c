@@ -15,28 +15,20 @@ static struct {
     struct world *world;
     uint64_t disks_us[SIM_NODES_MAX + 1]; /* the latest loss of each; 0: none */
     struct map rows;                      /* hash -> since when it is known, or UINT64_MAX */
-    struct map set_aside;                 /* hash of a chunk -> when it was set aside */
 } all;
 
 void losses_init(struct world *world)
 {
     all.world = world;
     map_init(&all.rows);
-    map_init(&all.set_aside);
-}
-
-static void release_times(struct map *times)
-{
-    size_t cursor = 0;
-    for (void *time_us; (time_us = map_next(times, &cursor, NULL)) != NULL;)
-        mem_free(time_us);
-    map_release(times);
 }
 
 void losses_release(void)
 {
-    release_times(&all.rows);
-    release_times(&all.set_aside);
+    size_t cursor = 0;
+    for (void *time_us; (time_us = map_next(&all.rows, &cursor, NULL)) != NULL;)
+        mem_free(time_us);
+    map_release(&all.rows);
     memset(&all, 0, sizeof all);
 }
 
@@ -101,17 +93,4 @@ bool losses_excuse(const struct order *order, const struct sim_process *node, un
         return true;
     const uint64_t *known_us = map_get(&all.rows, hash_of(node, family, key));
     return known_us != NULL && is_news(order, *known_us);
-}
-
-void losses_note_set_aside(const struct sim_process *node, struct slice key)
-{
-    uint64_t *since_us = mem_alloc(sizeof *since_us);
-    *since_us = all.world->now_us;
-    mem_free(map_put(&all.set_aside, hash_of(node, CN_FAMILY_CHUNKS, key), since_us));
-}
-
-bool losses_was_set_aside(const struct sim_process *node, struct slice key)
-{
-    const uint64_t *since_us = map_get(&all.set_aside, hash_of(node, CN_FAMILY_CHUNKS, key));
-    return since_us != NULL && *since_us > all.disks_us[sim_node_identity(node)];
 }

@@ -25,9 +25,4 @@ bool losses_have_row(const struct sim_process *node, unsigned family, struct sli
 bool losses_excuse(const struct order *order, const struct sim_process *node, unsigned family,
                    struct slice key);
 
-/* A set-aside copy on the node's disk has received an intact chunk. */
-void losses_note_set_aside(const struct sim_process *node, struct slice key);
-/* Whether the disk still has that chunk, or had it until an operator gave the copy up. */
-bool losses_was_set_aside(const struct sim_process *node, struct slice key);
-
 #endif

@@ -104,6 +104,13 @@ static bool is_foreign(uint32_t chain, unsigned family, struct slice key)
            !orders_has_record(chain, object.bucket, object.name);
 }
 
+static bool is_of_deleted_bucket(const struct cm_state *state, unsigned family, struct slice key)
+{
+    struct cn_object_key object;
+    return state != NULL && family == CN_FAMILY_OBJECTS && cn_object_key_decode(key, &object) &&
+           cm_state_bucket_by_id(state, object.bucket) == NULL;
+}
+
 /* ---- chunks ---- */
 
 static uint64_t hash_of_chunk(uint32_t chain, struct id128 upload, uint32_t index)
@@ -126,7 +133,8 @@ static void add_chunks(struct survey *survey, uint32_t id, uint32_t chain, unsig
     struct kv_scan records = kv_scan_begin(&kv, family, cn_key_slice(&from), cn_key_slice(&to));
     do {
         while (kv_scan_next(&records)) {
-            if (is_foreign(chain, family, records.key))
+            if (is_foreign(chain, family, records.key) ||
+                is_of_deleted_bucket(survey->buckets, family, records.key))
                 continue;
             struct cn_references references;
             struct cn_reference reference;
@@ -198,31 +206,12 @@ static bool has_row_in_log(struct survey *survey, uint32_t id, uint32_t chain,
            origin_compare(own, position_on(survey, foremost(survey, chain), chain)) < 0;
 }
 
-/* A restart has brought back the stub of a chunk that was decoded since. The replicas that decoded
- * it set it aside (R102), so their set-aside copies are its margin. */
-static bool has_outdated_stub(struct survey *survey, uint32_t chain, const struct row *row)
-{
-    if (row->family != CN_FAMILY_CHUNKS)
-        return false;
-    struct buf *value = get_in(survey, foremost(survey, chain), chain, row->family, row->key);
-    struct wire_stub stub;
-    bool is_outdated = value != NULL && wire_stub_parse(buf_slice(value), &stub) &&
-                       !margin_is_chunk(buf_slice(value)) &&
-                       restart_after_stripe(&stub.stripe) != NULL;
-    buf_unref(value);
-    return is_outdated;
-}
-
 /* The set of the nodes that have the row or are excused. The one that deletes may serve a child. */
 static uint32_t find_copies(struct survey *survey, const struct order *order, uint32_t chain,
                             const struct row *row)
 {
     uint32_t holders = 0;
-    bool is_outdated = has_outdated_stub(survey, chain, row);
     for (uint32_t id = 1; id <= survey->node->world->options.nodes; id++) {
-        if (is_outdated && counts(survey, id) &&
-            losses_was_set_aside(node_with(survey, id), row->key))
-            holders |= 1U << id;
         if (id == survey->node->id && chain == bytes_get_u32(row->key.data))
             continue;
         bool is_there = counts(survey, id) &&
@@ -261,6 +250,20 @@ enum margin margin_of_row(struct survey *survey, const struct order *order, cons
         margin = MARGIN_FULL;
     }
     return margin;
+}
+
+bool survey_has_outdated_stub(struct survey *survey, uint32_t chain, const struct row *row)
+{
+    uint32_t id = foremost(survey, chain);
+    if (id == 0)
+        return false;
+    struct buf *value = get_in(survey, id, chain, row->family, row->key);
+    struct wire_stub stub;
+    bool is_outdated = value != NULL && wire_stub_parse(buf_slice(value), &stub) &&
+                       !margin_is_chunk(buf_slice(value)) &&
+                       restart_after_stripe(&stub.stripe) != NULL;
+    buf_unref(value);
+    return is_outdated && is_needed(survey, chain, row);
 }
 
 /* ---- fragments ---- */

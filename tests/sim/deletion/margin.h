@@ -10,6 +10,7 @@ struct survey {
     const struct sim_process *node; /* that deletes */
     unsigned slot;                  /* of the fragment that it deletes; it may hold another one */
     struct kv_memory *disks[SIM_NODES_MAX + 1];
+    const struct cm_state *buckets; /* unless NULL, only objects of its buckets refer to chunks */
     bool has_chunks;
     struct map chunks; /* those that a record of a chain refers to, by hash */
 };
@@ -30,6 +31,9 @@ bool margin_is_chunk(struct slice record);
 
 /* Of a record or a chunk of a stale replica. It needs as many copies as a chain has replicas. */
 enum margin margin_of_row(struct survey *survey, const struct order *order, const struct row *row);
+/* Whether the row is a usable chunk that the chain refers to, and of which a restart has left it
+ * only a stub without fragments (R102). */
+bool survey_has_outdated_stub(struct survey *survey, uint32_t chain, const struct row *row);
 /* Of a fragment. While a chain has its stub, every fragment of the stripe is needed. */
 enum margin margin_of_stripe(struct survey *survey, const struct order *order,
                              const struct wire_stub *stub);
