@@ -76,8 +76,9 @@ void cm_apply_chain_forget(struct cm_apply *apply, const struct cm_item *item,
                            struct cm_answer *answer)
 {
     bool is_remembered = item->kind == CM_ITEM_CHAIN_RESTART;
-    const struct cm_change *change =
-        is_remembered ? &item->u.chain_restart.change : &item->u.chain_forget;
+    struct cm_change order = is_remembered ? item->u.chain_restart.change : item->u.chain_forget;
+    order.row.epoch = cm_restarts_unique_epoch(apply->state, order.chain, order.row.epoch);
+    const struct cm_change *change = &order;
     if (change->kind != CM_CHANGE_DECIDE || !cm_apply_change(apply, change)) {
         cm_answer_refuse(answer, ERR_NOT_READY,
                          "the chain has changed meanwhile; check its state and try again");

@@ -60,13 +60,17 @@ static void drop_decided(struct cm_chain *chain)
     list_remove(&chain->decided_link);
 }
 
-static bool row_is_sound(const struct cm_chain *chain, const struct plan_row *row)
+/* Only a restart skips epochs (R62). */
+static bool row_is_sound(const struct cm_state *state, const struct cm_chain *chain,
+                         const struct plan_row *row)
 {
-    uint64_t newest = chain->has_decided ? chain->decided.epoch : chain->active.epoch;
+    uint64_t next = (chain->has_decided ? chain->decided.epoch : chain->active.epoch) + 1;
     struct wire_row wire = plan_row_to_wire(row);
     struct plan_row checked;
     return row->chain == chain->active.chain && row->members_count > 0 && row->serving_count > 0 &&
-           row->epoch == newest + 1 && plan_row_from_wire(&wire, &checked) == ERR_OK;
+           (row->epoch == next ||
+            row->epoch == cm_restarts_unique_epoch(state, row->chain, next)) &&
+           plan_row_from_wire(&wire, &checked) == ERR_OK;
 }
 
 /* S8: an immediate change removes no member. */
@@ -122,7 +126,7 @@ bool cm_apply_change(struct cm_apply *apply, const struct cm_change *change)
     cm_restarts_inherit(&row, chain->has_decided ? &chain->decided : &chain->active);
     switch (change->kind) {
     case CM_CHANGE_DECIDE:
-        if (!row_is_sound(chain, &row))
+        if (!row_is_sound(state, chain, &row))
             return false;
         row.version = apply->index;
         if (chain->has_decided)
@@ -143,7 +147,7 @@ bool cm_apply_change(struct cm_apply *apply, const struct cm_change *change)
         break;
     case CM_CHANGE_SET:
     case CM_CHANGE_MOVE:
-        if (chain->has_decided || !row_is_sound(chain, &row) ||
+        if (chain->has_decided || !row_is_sound(state, chain, &row) ||
             !keeps_members(&chain->active, &row))
             return false;
         if (change->kind == CM_CHANGE_MOVE)
@@ -151,7 +155,7 @@ bool cm_apply_change(struct cm_apply *apply, const struct cm_change *change)
         cm_apply_install_row(apply, chain, &row);
         break;
     case CM_CHANGE_SPLIT:
-        if (chain->has_decided || !row_is_sound(chain, &row) ||
+        if (chain->has_decided || !row_is_sound(state, chain, &row) ||
             !keeps_members(&chain->active, &row) || !split_fits(state, change))
             return false;
         cm_apply_install_row(apply, chain, &row);

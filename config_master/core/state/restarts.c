@@ -1,5 +1,7 @@
 #include "config_master/core/state/restarts.h"
 
+#include "base/features.h"
+
 enum { CHAIN_BYTES_MIN = 8, RESTART_BYTES = 24 };
 
 void cm_restarts_inherit(struct plan_row *row, const struct plan_row *before)
@@ -19,6 +21,19 @@ void cm_restarts_add(struct plan_row *row, struct origin position)
         memmove(restarts, restarts + 1, --row->restarts_count * sizeof *restarts);
     }
     restarts[row->restarts_count++] = (struct wire_restart){row->epoch, position};
+}
+
+uint64_t cm_restarts_unique_epoch(const struct cm_state *state, uint32_t chain, uint64_t epoch)
+{
+    uint32_t step = state->features < FEATURES_RETIRED ? 0 : state->chains_founded;
+    for (uint32_t i = step == 0 ? state->chain_count : chain % step; i < state->chain_count;
+         i += step) {
+        const struct cm_chain *other = &state->chains[i];
+        const struct plan_row *row = other->has_decided ? &other->decided : &other->active;
+        if (row->restarts_count > 0 && row->restarts[row->restarts_count - 1].epoch >= epoch)
+            epoch = row->restarts[row->restarts_count - 1].epoch + 1;
+    }
+    return epoch;
 }
 
 static bool has_restarts(const struct cm_chain *chain)

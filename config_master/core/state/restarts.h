@@ -9,6 +9,10 @@
 void cm_restarts_inherit(struct plan_row *row, const struct plan_row *before);
 /* The row restarts its chain from a copy at that position. */
 void cm_restarts_add(struct plan_row *row, struct origin position);
+/* The epoch for a restart of the chain, at least `epoch`. From feature level 10 on it is above that
+ * of every restart of a chain with the same oldest ancestor. Nodes rely on that to tell an
+ * inherited restart from two that look alike. */
+uint64_t cm_restarts_unique_epoch(const struct cm_state *state, uint32_t chain, uint64_t epoch);
 
 /* The section of a snapshot. */
 uint32_t cm_restarts_chain_count(const struct cm_state *state);

@@ -490,6 +490,38 @@ START_TEST(a_bucket_is_not_deleted_behind_a_new_chain)
 }
 END_TEST
 
+/* Otherwise the parent's replicas would take the child's restart for an inherited one (R62). */
+START_TEST(restarts_of_both_halves_have_different_epochs)
+{
+    start(FEATURES_KNOWN, 4, 1);
+    prepare(1);
+    order_split();
+    world_run(&world, 500000);
+    ck_assert_uint_eq(chain_count(), 2);
+    const struct plan_row lost = *world_row(&world, 0);
+    uint32_t spare = 1 + 2 + 3 + 4;
+    for (uint32_t i = 0; i < lost.members_count; i++) {
+        spare -= lost.members[i].node;
+        world_kill(&world, lost.members[i].node);
+        world_obituary(&world, lost.members[i].node);
+    }
+    world_run(&world, 3000000);
+    uint64_t conn = world_connect(&world, WIRE_ROLE_CLIENT, 0, 0);
+    /* Three orders take chain 0 beyond any epoch that chain 1 has had. */
+    const uint32_t chains[] = {0, 0, 0, 1};
+    uint64_t epoch = 0;
+    for (size_t i = 0; i < sizeof chains / sizeof *chains; i++) {
+        world_admin(&world, conn, WIRE_ADMIN_CHAIN_FORGET, chains[i], spare, "", 1 + i);
+        ck_assert_int_eq(world_reply_err(&world), ERR_OK);
+        ck_assert_uint_gt(world.last_reply.u.admin_reply.value, epoch);
+        epoch = world.last_reply.u.admin_reply.value;
+    }
+    world_run(&world, 3000000);
+    ck_assert_uint_eq(world_row(&world, 1)->restarts_count, 1);
+    ck_assert_uint_eq(world_row(&world, 1)->restarts[0].epoch, epoch);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("cm_split");
@@ -518,6 +550,7 @@ int main(void)
     tcase_add_test(tcase, programs_that_know_no_splits_are_refused);
     tcase_add_loop_test(tcase, a_snapshot_has_the_split, 0, 2);
     tcase_add_test(tcase, a_bucket_is_not_deleted_behind_a_new_chain);
+    tcase_add_test(tcase, restarts_of_both_halves_have_different_epochs);
     suite_add_tcase(suite, tcase);
     SRunner *runner = srunner_create(suite);
     srunner_run_all(runner, CK_NORMAL);
