@@ -3,8 +3,10 @@
 #include "chainnode/core/chain.h"
 #include "chainnode/core/objects/load.h"
 #include "chainnode/core/replica/commit.h"
+#include "chainnode/core/replica/heirs.h"
 #include "chainnode/core/replica/key_log.h"
 #include "chainnode/core/replica/lineage.h"
+#include "chainnode/core/rescue/leftovers.h"
 #include "chainnode/core/rescue/set_aside.h"
 #include "chainnode/core/rescue/stale_split.h"
 #include "chainnode/core/resync/structs.h"
@@ -131,6 +133,17 @@ static void try_set_aside(struct cn_core *core, struct cn_chain *chain)
                                                       .is_incomplete = source != NULL};
 }
 
+/* This job comes last, because it skips what the heir's own stale replica has set aside. */
+static void try_leftovers(struct cn_core *core, const struct cn_chain *chain)
+{
+    const struct cn_chain *heir = cn_heir_to_search_for(core, chain);
+    if (heir == NULL)
+        return;
+    CN_RESCUE(core)->waiting++;
+    if (CN_RESCUE(core)->job.kind == CN_JOB_NONE && is_at_rest(chain) && !heir->is_replaying)
+        cn_leftovers_begin(core, chain, heir);
+}
+
 static void try_discard(struct cn_core *core)
 {
     size_t cursor = 0;
@@ -142,7 +155,7 @@ static void try_discard(struct cn_core *core)
 }
 
 /* A split is given up when the replicas of the chain are back. On a full disk any job makes way for
- * a discard, and begins again afterwards. */
+ * a discard, and begins again afterwards. Leftovers are left to a new head, which deletes them. */
 static bool is_job_over(const struct cn_core *core)
 {
     const struct cn_rescue_job *job = &CN_RESCUE(core)->job;
@@ -153,13 +166,16 @@ static bool is_job_over(const struct cn_core *core)
     if (job->kind == CN_JOB_SPLIT &&
         !cn_needs_share_of(core, cn_chain_get(core, job->to), cn_chain_get(core, job->from)))
         return true;
+    const struct cn_chain *source = cn_chain_get(core, job->from);
+    if (job->kind == CN_JOB_LEFTOVERS && source->role != CN_ROLE_NONE && !cn_is_head(source))
+        return true;
     return job->kind != CN_JOB_DISCARD && core->is_full && CN_RESCUE(core)->has_dirty;
 }
 
 static void end_job(struct cn_core *core)
 {
     struct cn_rescue_job *job = &CN_RESCUE(core)->job;
-    if (job->kind != CN_JOB_DISCARD)
+    if (job->kind == CN_JOB_SPLIT || job->kind == CN_JOB_SET_ASIDE)
         reload(core, cn_chain_get(core, job->kind == CN_JOB_SPLIT ? job->to : job->from));
     *job = (struct cn_rescue_job){0};
     CN_RESCUE(core)->is_look_due = true;
@@ -170,7 +186,7 @@ static void note_blocked(struct cn_core *core, struct cn_chain *chain)
     const struct cn_set_aside *aside = cn_set_aside_moving(core, chain->id);
     bool is_stuck = cn_has_stuck_share(core, chain);
     CN_RESCUE(core)->has_stuck_share |= is_stuck;
-    bool is_blocked = is_stuck ||
+    bool is_blocked = is_stuck || cn_awaits_heir(core, chain) ||
                       (aside != NULL && (aside->copy.flags & WIRE_COPY_UNREADABLE) != 0) ||
                       (core->is_full && cn_role_must_wait(core, chain, CN_ROLE_JOINER));
     if (is_blocked != chain->is_blocked)
@@ -224,10 +240,13 @@ void cn_rescue_look(struct cn_core *core)
             look_at(core, chain);
     }
     cursor = 0;
-    while ((chain = map_next(&core->chains, &cursor, NULL)) != NULL && !core->is_dead)
+    while ((chain = map_next(&core->chains, &cursor, NULL)) != NULL && !core->is_dead) {
         if (chain->is_held_back && chain->row.epoch == chain->epoch && is_at_rest(chain) &&
             !cn_role_must_wait(core, chain, CN_ROLE_JOINER))
             cn_enter_epoch(core, chain);
+        if (chain->role == CN_ROLE_NONE || cn_is_head(chain))
+            try_leftovers(core, chain);
+    }
 }
 
 /* ---- writing ---- */
@@ -235,8 +254,9 @@ void cn_rescue_look(struct cn_core *core)
 static uint64_t job_due_us(const struct cn_core *core)
 {
     const struct cn_rescue_job *job = &CN_RESCUE(core)->job;
+    bool is_searching = job->kind == CN_JOB_LEFTOVERS && job->to == 0;
     if (job->kind == CN_JOB_NONE || job->phase == CN_JOB_DONE || job->token > core->stored_token ||
-        (core->is_full && job->kind != CN_JOB_DISCARD))
+        (core->is_full && job->kind != CN_JOB_DISCARD && !is_searching))
         return UINT64_MAX;
     return job->due_us;
 }
@@ -267,6 +287,8 @@ void cn_rescue_write(struct cn_core *core, struct cn_job_batch *out)
         cn_stale_split_write(core, out->batch);
     else if (job->kind == CN_JOB_SET_ASIDE)
         cn_set_aside_write(core, out->batch);
+    else if (job->kind == CN_JOB_LEFTOVERS)
+        cn_leftovers_write(core, out->batch);
     else
         cn_discard_write(core, out->batch);
 }

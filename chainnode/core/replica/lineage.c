@@ -3,8 +3,10 @@
 #include "base/bytes.h"
 #include "base/features.h"
 #include "chainnode/core/format/rows_codec.h"
+#include "chainnode/core/replica/heirs.h"
 #include "chainnode/core/replica/set_aside_table.h"
 #include "chainnode/core/state/keys.h"
+#include "chainnode/core/state/membership.h"
 #include "chainnode/core/state/state.h"
 #include "placement/placement.h"
 #include "wire/restarts.h"
@@ -164,15 +166,6 @@ bool cn_awaits_policies(const struct cn_core *core, const struct cn_chain *chain
 
 /* ---- splits ---- */
 
-uint32_t cn_copy_splits(const struct cn_core *core, const struct cn_chain *copy)
-{
-    uint32_t splits = CN_LINEAGE(copy)->is_known ? CN_LINEAGE(copy)->splits : copy->pruned;
-    uint64_t founded = cn_chains_founded(core);
-    while (founded != 0 && copy->id >= founded << splits)
-        splits++;
-    return splits;
-}
-
 /* What an interrupted job has left, or one that could not read all of its source. */
 static bool is_unfinished(const struct cn_chain *copy)
 {
@@ -316,6 +309,26 @@ bool cn_has_stuck_share(const struct cn_core *core, const struct cn_chain *copy)
 
 /* ---- what waits ---- */
 
+bool cn_awaits_heir(const struct cn_core *core, const struct cn_chain *copy)
+{
+    if (copy->row.restarts_count == 0)
+        return false;
+    const struct wire_restart *newest = &copy->row.restarts[copy->row.restarts_count - 1];
+    for (const struct cn_chain *heir = copy; (heir = cn_heir_next(core, copy, heir->id + 1));)
+        if (!cn_row_has_restart(&heir->row, newest) && !cn_row_has_live_member(core, &heir->row) &&
+            cn_row_my_index(core, &heir->row) < 0)
+            return true;
+    return false;
+}
+
+/* A map that is older than the chain's configuration may lack a restart of an heir. */
+static bool are_leftovers_needed(const struct cn_core *core, const struct cn_chain *copy)
+{
+    return cn_may_have_leftovers(core, copy) &&
+           (core->map_version < copy->row.version || cn_heir_to_search_for(core, copy) != NULL ||
+            cn_awaits_heir(core, copy));
+}
+
 static bool is_in_job(const struct cn_core *core, const struct cn_chain *chain)
 {
     const struct cn_rescue_job *job = &CN_RESCUE(core)->job;
@@ -336,12 +349,14 @@ static bool has_work(const struct cn_core *core, const struct cn_chain *chain)
  * aside again and again. */
 bool cn_stale_copy_is_needed(const struct cn_core *core, const struct cn_chain *chain)
 {
-    return has_work(core, chain) || find_ancestor(core, chain, cn_needs_share_of) != NULL;
+    return has_work(core, chain) || are_leftovers_needed(core, chain) ||
+           find_ancestor(core, chain, cn_needs_share_of) != NULL;
 }
 
 bool cn_role_must_wait(const struct cn_core *core, const struct cn_chain *chain, enum cn_role role)
 {
     bool has_log = chain->role != CN_ROLE_NONE || (chain->is_log_kept && !chain->is_replaying);
     bool goes_on = has_log && role != CN_ROLE_JOINER;
-    return !goes_on && has_work(core, chain);
+    bool is_joiner = chain->row.joiner.node == core->options.node;
+    return !goes_on && (has_work(core, chain) || (is_joiner && are_leftovers_needed(core, chain)));
 }

@@ -38,9 +38,6 @@ bool cn_is_ahead_of_restart(const struct cn_core *core, const struct cn_chain *c
                             struct wire_restart *ret_restart);
 /* The copy has missed a restart, and the map may lack coding policies from before it (R102). */
 bool cn_awaits_policies(const struct cn_core *core, const struct cn_chain *chain);
-/* The copy may have all keys that the chain had after this many splits. Without a lineage record
- * it is only known which keys are gone (R50). */
-uint32_t cn_copy_splits(const struct cn_core *core, const struct cn_chain *copy);
 /* The chain was split off from `source` after that copy was last written, and needs its share of
  * it: the chain has no live member, was restarted from an older copy, or is under-replicated while
  * this node is about to give the share up. */
@@ -63,6 +60,9 @@ bool cn_is_share_stuck(const struct cn_core *core, const struct cn_chain *chain,
                        const struct cn_chain *source);
 bool cn_has_stuck_share(const struct cn_core *core, const struct cn_chain *copy);
 
+/* The copy's chain was restarted since the split, so its replicas may lack the leftovers
+ * (heirs.h), and an heir has no live replica, so it is not known yet what that one will lose. */
+bool cn_awaits_heir(const struct cn_core *core, const struct cn_chain *copy);
 /* The stale copy must be neither deleted nor left behind. */
 bool cn_stale_copy_is_needed(const struct cn_core *core, const struct cn_chain *chain);
 /* The row gives this node `role`, which it must not take before rescue.c has done its work. */

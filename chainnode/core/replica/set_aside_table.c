@@ -155,6 +155,12 @@ struct cn_set_aside *cn_set_aside_moving(const struct cn_core *core, uint32_t ch
     return NULL;
 }
 
+bool cn_set_aside_is_unfinished(const struct cn_core *core, const struct cn_set_aside *aside)
+{
+    const struct cn_rescue_job *job = &CN_RESCUE(core)->job;
+    return job->kind == CN_JOB_LEFTOVERS && job->to == aside->copy.number;
+}
+
 struct wire_set_aside cn_set_aside_summary(const struct cn_core *core)
 {
     struct wire_set_aside summary = {.waiting = CN_RESCUE(core)->waiting};

@@ -35,6 +35,8 @@ void cn_set_aside_put(struct cn_set_aside *aside, struct kv_batch *batch);
 void cn_set_aside_remove(struct cn_core *core, struct cn_set_aside *aside, struct kv_batch *batch);
 /* The one that the chain's stale copy is being moved to; NULL: there is none. */
 struct cn_set_aside *cn_set_aside_moving(const struct cn_core *core, uint32_t chain);
+/* A job is still copying leftovers to it (rescue/leftovers.h), or its last batch is not stored. */
+bool cn_set_aside_is_unfinished(const struct cn_core *core, const struct cn_set_aside *aside);
 struct wire_set_aside cn_set_aside_summary(const struct cn_core *core);
 
 #endif

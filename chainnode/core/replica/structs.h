@@ -16,6 +16,12 @@ struct cn_lineage {
     uint32_t splits;        /* the copy has the keys that the chain had after this many splits */
 };
 
+/* How far a stale replica has been searched for leftovers that restarts lost (heirs.h). */
+struct cn_leftovers {
+    uint64_t restarts;  /* cn_heirs_restarts at that time */
+    uint32_t next_heir; /* those with lower numbers are done */
+};
+
 /* The key log (key_log.h) has the entries in (first, last], as of the last batch emitted. */
 struct cn_key_log {
     uint64_t first;
@@ -67,7 +73,7 @@ struct cn_single_writes {
 
 /* The one stale copy that is being split, set aside or discarded (R62). */
 struct cn_rescue_job {
-    enum { CN_JOB_NONE, CN_JOB_SPLIT, CN_JOB_SET_ASIDE, CN_JOB_DISCARD } kind;
+    enum { CN_JOB_NONE, CN_JOB_SPLIT, CN_JOB_SET_ASIDE, CN_JOB_LEFTOVERS, CN_JOB_DISCARD } kind;
     enum {
         CN_JOB_BEGIN,
         CN_JOB_DELETE,
@@ -79,6 +85,8 @@ struct cn_rescue_job {
     uint32_t from;           /* the chain whose records are read */
     uint32_t to;             /* the chain or set-aside copy that is written */
     uint32_t splits;         /* SPLIT: of `to` when the job began */
+    uint32_t heir;           /* LEFTOVERS: whose keys it sets aside; `to` is 0 until it finds one */
+    uint64_t restarts;       /* LEFTOVERS: cn_heirs_restarts when the job began */
     bool is_incomplete;      /* some records or chunks were missing or unreadable */
     bool is_merging;         /* SPLIT: `to` still has the records that it had before */
     bool has_hidden;         /* SPLIT: `from` has records that were not read */
@@ -118,11 +126,13 @@ struct cn_core_replica {
 struct cn_chain_replica {
     struct cn_chain_integrity below;
     struct cn_lineage lineage;
+    struct cn_leftovers leftovers;
     struct cn_key_log key_log;
     bool is_share_unreadable; /* see cn_is_share_stuck; not stored, so each start tries again */
 };
 #define CN_LINEAGE(chain) (&CN_CHAIN_FLOOR(replica, chain)->lineage)
 #define CN_IS_SHARE_UNREADABLE(chain) (CN_CHAIN_FLOOR(replica, chain)->is_share_unreadable)
+#define CN_LEFTOVERS(chain) (&CN_CHAIN_FLOOR(replica, chain)->leftovers)
 #define CN_KEY_LOG(chain) (&CN_CHAIN_FLOOR(replica, chain)->key_log)
 
 #endif

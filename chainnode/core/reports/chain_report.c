@@ -3,6 +3,7 @@
 #include "base/features.h"
 #include "chainnode/core/integrity/bad_chunks.h"
 #include "chainnode/core/integrity/proof.h"
+#include "chainnode/core/replica/heirs.h"
 #include "chainnode/core/replica/lineage.h"
 #include "chainnode/core/replica/set_aside_table.h"
 #include "chainnode/core/resync/structs.h"

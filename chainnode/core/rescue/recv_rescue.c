@@ -10,6 +10,7 @@
 #include "chainnode/core/format/rows_version.h"
 #include "chainnode/core/integrity/lost_records.h"
 #include "chainnode/core/read/stub_answer.h"
+#include "chainnode/core/replica/heirs.h"
 #include "chainnode/core/replica/lineage.h"
 #include "chainnode/core/replica/orders.h"
 #include "chainnode/core/replica/refuse.h"
@@ -156,7 +157,9 @@ static void list_copies(struct cn_core *core, const struct cn_event *event)
         copies[count] = aside->copy;
         if (may_be_ahead_by_now(core, aside))
             copies[count].flags |= WIRE_COPY_INCOMPLETE;
-        if (core->is_full && aside->copy.state == WIRE_COPY_MOVING)
+        if (cn_set_aside_is_unfinished(core, aside))
+            copies[count].state = WIRE_COPY_MOVING;
+        if (core->is_full && copies[count].state == WIRE_COPY_MOVING)
             copies[count].flags |= WIRE_COPY_NO_SPACE;
         count++;
     }
@@ -345,7 +348,7 @@ void cn_discards_report(struct cn_core *core, struct wire_heartbeat *beat)
                         "the masters have not confirmed the order, so the copy stays; see catena "
                         "status, and try again");
         if ((aside->discard.until_us != 0 || aside->copy.state == WIRE_COPY_DISCARDING) &&
-            beat->given_up_count < WIRE_ORDERS_MAX)
+            !cn_set_aside_is_unfinished(core, aside) && beat->given_up_count < WIRE_ORDERS_MAX)
             names[beat->given_up_count++] = name_of(aside);
     }
     beat->given_up = names;

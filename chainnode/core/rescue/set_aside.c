@@ -132,6 +132,13 @@ static bool may_have_only_chunks(const struct cn_core *core, const struct wire_c
     return false;
 }
 
+bool cn_may_be_lost(const struct cn_core *core, const struct wire_copy *copy, uint64_t bucket,
+                    const struct cn_object_row *row, struct slice payload)
+{
+    return cn_is_beyond(row->version, copy->restart.position) ||
+           may_have_only_chunks(core, copy, bucket, row, payload);
+}
+
 /* A part or an open upload may have become an object, and have been coded. Only a salvage finds
  * that object's chunks here. They count as bytes of the copy, but not as an object. */
 static bool move_upload(struct cn_core *core, struct cn_set_aside *aside, unsigned family,
@@ -165,6 +172,23 @@ static void note_moved(struct cn_core *core, struct cn_set_aside *aside,
     content_sum_subtract(&aside->rest, sum);
 }
 
+struct cn_key cn_set_aside_key(const struct wire_copy *copy, const struct cn_object_key *name,
+                               const struct cn_object_row *row)
+{
+    struct origin made = row->kind != 0 ? row->made : row->version;
+    return cn_key_multi(copy->number, name->bucket, name->name,
+                        (struct id128){made.epoch, made.lsn});
+}
+
+void cn_set_aside_record(struct cn_core *core, struct wire_copy *copy,
+                         const struct cn_object_key *name, const struct cn_object_row *row,
+                         struct slice value, struct kv_batch *batch)
+{
+    struct cn_key key = cn_set_aside_key(copy, name, row);
+    cn_job_put(batch, CN_FAMILY_OBJECTS, &key, value);
+    cn_job_count(core, copy, &key, row);
+}
+
 /* Locks and change feeds are not objects, and stay. A record that only shows the newest version is
  * deleted, because that version goes. A kept record goes like the record that it was (R89). */
 static bool move_record(struct cn_core *core, unsigned family, struct slice key, struct slice value,
@@ -192,20 +216,14 @@ static bool move_record(struct cn_core *core, unsigned family, struct slice key,
     bool is_txn = name.bucket == CN_TXN_BUCKET;
     struct slice payload = slice_of(value.data + row.value_offset, value.length - row.value_offset);
     if (!is_of || (cn_space_of(name.bucket) != CN_SPACE_OBJECTS && !is_txn) ||
-        (!cn_is_beyond(row.version, copy->restart.position) &&
-         !may_have_only_chunks(core, copy, name.bucket, &row, payload)))
+        !cn_may_be_lost(core, copy, name.bucket, &row, payload))
         return true;
     if (is_txn && !cn_set_aside_intents(core, aside, name.name, row.version, payload, batch))
         return false;
     kv_batch_delete(batch, family, key);
     note_moved(core, aside, &sum);
-    if (is_txn || (row.kind & CN_VERSION_SHOWN) != 0)
-        return true;
-    struct origin made = row.kind != 0 ? row.made : row.version;
-    struct cn_key moved =
-        cn_key_multi(copy->number, name.bucket, name.name, (struct id128){made.epoch, made.lsn});
-    cn_job_put(batch, family, &moved, value);
-    cn_job_count(core, copy, &moved, &row);
+    if (!is_txn && (row.kind & CN_VERSION_SHOWN) == 0)
+        cn_set_aside_record(core, copy, &name, &row, value, batch);
     return true;
 }
 
@@ -258,6 +276,20 @@ static void move_chunks(struct cn_core *core, struct kv_batch *batch)
         job->phase = CN_JOB_END;
 }
 
+void cn_set_aside_finish(struct cn_core *core, struct cn_chain *chain, struct cn_set_aside *aside,
+                         struct kv_batch *batch)
+{
+    if (aside->copy.objects == 0 && aside->copy.bytes == 0) {
+        cn_set_aside_remove(core, aside, batch);
+        return;
+    }
+    aside->copy.state = WIRE_COPY_SET_ASIDE;
+    cn_set_aside_put(aside, batch);
+    cn_alarm(core, chain, "SET_ASIDE",
+             "this node has objects that were lost when the chain was restarted: catena admin "
+             "recover brings them back");
+}
+
 /* Records that could not be read stay where they are, so the chain takes no role on this node. */
 static void end(struct cn_core *core, struct cn_chain *chain, struct cn_set_aside *aside,
                 struct kv_batch *batch)
@@ -270,15 +302,7 @@ static void end(struct cn_core *core, struct cn_chain *chain, struct cn_set_asid
         return;
     }
     cn_lineage_put(chain, aside->copy.restart.epoch, aside->splits, batch);
-    if (aside->copy.objects == 0 && aside->copy.bytes == 0) {
-        cn_set_aside_remove(core, aside, batch);
-        return;
-    }
-    aside->copy.state = WIRE_COPY_SET_ASIDE;
-    cn_set_aside_put(aside, batch);
-    cn_alarm(core, chain, "SET_ASIDE",
-             "this node has objects that were lost when the chain was restarted: catena admin "
-             "recover brings them back");
+    cn_set_aside_finish(core, chain, aside, batch);
 }
 
 void cn_set_aside_write(struct cn_core *core, struct kv_batch *batch)

@@ -6,8 +6,10 @@
 #include "chainnode/core/format/rows_sum.h"
 #include "chainnode/core/format/rows_version.h"
 #include "chainnode/core/objects/kept.h"
+#include "chainnode/core/replica/heirs.h"
 #include "chainnode/core/replica/lineage.h"
 #include "chainnode/core/replica/rotten.h"
+#include "chainnode/core/rescue/leftovers.h"
 #include "chainnode/core/split/structs.h"
 #include "chainnode/core/state/effects.h"
 #include "chainnode/core/state/entry.h"
@@ -16,7 +18,6 @@
 #include "chainnode/core/state/membership.h"
 #include "chainnode/core/state/state.h"
 #include "chainnode/core/write/admission.h"
-#include "placement/placement.h"
 
 /* At most 25,600 rows a second are looked at, and 6,400 deleted. */
 enum { ROWS_AT_ONCE = 256, DELETED_AT_ONCE = 64, PAUSE_US = 10000, REST_US = 1000000, TRIES = 5 };
@@ -27,7 +28,7 @@ static const unsigned families[] = {CN_FAMILY_OBJECTS, CN_FAMILY_MULTI, CN_FAMIL
  * process, only the map tells: it has had another epoch, and one of its members must be alive. */
 static bool has_committed(const struct cn_core *core, const struct cn_chain *chain)
 {
-    if (chain == NULL || chain->row.epoch == 0 || chain->is_halted)
+    if (chain->row.epoch == 0 || chain->is_halted)
         return false;
     if (cn_row_my_index(core, &chain->row) < 0)
         return cn_row_has_live_member(core, &chain->row);
@@ -37,13 +38,10 @@ static bool has_committed(const struct cn_core *core, const struct cn_chain *cha
 /* Until the chains work that have these keys now, somebody may need the rows here again. */
 static bool do_halves_serve(const struct cn_core *core, const struct cn_chain *chain)
 {
-    uint32_t founded = cn_chains_founded(core);
-    for (uint32_t splits = chain->pruned; splits < chain->row.splits; splits++) {
-        bool was_there = pl_split_ancestor(founded, chain->id, splits) == chain->id;
-        if (was_there && !has_committed(core, cn_chain_get(core, chain->id + (founded << splits))))
+    for (const struct cn_chain *heir = chain; (heir = cn_heir_next(core, chain, heir->id + 1));)
+        if (!has_committed(core, heir) || core->map_version < heir->row.version)
             return false;
-    }
-    return true;
+    return core->map_version >= chain->row.version;
 }
 
 static bool may_have_foreign(const struct cn_core *core, const struct cn_chain *chain)
@@ -207,8 +205,16 @@ static bool look(struct cn_core *core, struct cn_chain *chain, enum err *err)
         if (admission.update.kind == WIRE_ENTRY_NOTE ||
             cn_has_key(core, chain, admission.update.bucket, admission.update.key))
             continue;
+        bool is_begun = is_under_way(core, chain, &admission.update);
+        const struct cn_chain *heir = family == CN_FAMILY_OBJECTS && !is_begun
+                                          ? cn_leftover_lost_by(core, chain, rows.key, rows.value)
+                                          : NULL;
+        if (heir != NULL) {
+            prune->lost_by = heir->id;
+            continue;
+        }
         prune->has_found = true;
-        if (is_under_way(core, chain, &admission.update))
+        if (is_begun)
             continue;
         cn_admit(core, chain, &admission);
         deleted++;
@@ -259,8 +265,12 @@ void cn_foreign_tick(struct cn_core *core)
     if (++prune->step < ARRAY_COUNT(families))
         return;
     /* Deletions may fail with this head: only a walk that finds nothing is the last. */
-    bool is_last = !prune->has_found && has_seen_all(prune, chain);
+    bool is_last = !prune->has_found && prune->lost_by == 0 && has_seen_all(prune, chain);
+    /* No deletion is in flight that could take the chunks from a record while it is copied. */
+    if (!prune->has_found && prune->lost_by != 0 && CN_RESCUE(core)->job.kind == CN_JOB_NONE)
+        cn_leftovers_begin(core, chain, cn_chain_get(core, prune->lost_by));
     if (is_last) {
+        CN_RESCUE(core)->is_look_due = true;
         chain->pruned = chain->row.splits;
         chain->prune_tries = 0;
         TRACE(&core->options.trace,

@@ -11,6 +11,7 @@ struct cn_prune {
     unsigned step;
     struct cn_key cursor;
     bool has_found;
+    uint32_t lost_by; /* an heir whose lost keys have to be set aside first (R62); 0: none */
     uint64_t due_us;
     uint64_t begun_lsn; /* what the walk began with is in the store up to here */
     uint64_t seen;      /* rows that the content sum has too */

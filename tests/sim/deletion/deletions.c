@@ -12,6 +12,7 @@
 #include "tests/sim/check/restarts.h"
 #include "tests/sim/coding/stripes.h"
 #include "tests/sim/deletion/histories.h"
+#include "tests/sim/deletion/leftovers.h"
 #include "tests/sim/deletion/losses.h"
 #include "tests/sim/deletion/margin.h"
 
@@ -35,6 +36,7 @@ void deletions_init(struct world *world)
     orders_init(world);
     losses_init(world);
     histories_init();
+    leftovers_init();
 }
 
 uint64_t deletions_release(struct deletion_counts *sum)
@@ -47,6 +49,7 @@ uint64_t deletions_release(struct deletion_counts *sum)
     sum->referenced += all.counts.referenced;
     memset(&all, 0, sizeof all);
     histories_release();
+    leftovers_release();
     losses_release();
     orders_release();
     return count;
@@ -56,7 +59,7 @@ const char *deletion_kind_name(enum deletion_kind kind)
 {
     static const char *const names[DELETION_KINDS] = {
         "stale-replica", "moved-aside",   "set-aside-copy", "former-slot",
-        "dead-attempt",  "deleted-group", "lost-history"};
+        "dead-attempt",  "deleted-group", "lost-history",   "lost-leftover"};
     return names[kind];
 }
 
@@ -159,6 +162,10 @@ static void judge_set_aside(const struct trial *trial, const struct row *row)
     uint32_t number = bytes_get_u32(row->key.data);
     struct cn_set_aside aside = {0};
     (void)cn_set_aside_stored_get(&trial->before, number, &aside);
+    /* An interrupted copy of leftovers was never offered to anybody, and took nothing away. */
+    if (aside.copy.state == WIRE_COPY_DISCARDING && origin_is_none(aside.copy.position) &&
+        aside.copy.objects == 0 && aside.copy.bytes == 0)
+        return;
     const struct wire_retired name = {WIRE_RETIRED_SET_ASIDE, aside.copy.chain, number, 0};
     if (!orders_have_discard(trial->node, number))
         fail(trial->node, row, "which is set aside, and which no operator has given up");
@@ -357,9 +364,23 @@ static bool is_copied_again(const struct trial *trial, uint32_t chain, const str
     return is_in_source;
 }
 
+static void judge_leftover(const struct trial *trial, uint32_t chain, const struct row *row)
+{
+    struct cn_state_row state = {0};
+    (void)read_state(&trial->before, chain, &state);
+    const struct deleted_record deleted = {trial->node, &trial->after, row,
+                                           follows_log(trial, chain, row), state.committed.lsn};
+    enum leftover verdict = leftovers_judge(&deleted);
+    all.counts.judged[DELETION_LOST_LEFTOVER] += verdict != LEFTOVER_NOT_LOST;
+    if (verdict == LEFTOVER_DESTROYED)
+        fail(trial->node, row, "which a restart of the child has lost, and nobody has set aside");
+}
+
 static void judge_stale_row(struct trial *trial, const struct row *row)
 {
     uint32_t chain = bytes_get_u32(row->key.data);
+    if (chain < SIM_CHAINS_MAX && leftovers_may_be_lost(chain))
+        judge_leftover(trial, chain, row);
     if (has_role(trial->node, chain) || follows_log(trial, chain, row))
         return;
     if (is_moved_aside(trial, row) || goes_with_moved_records(trial, chain, row)) {
@@ -415,7 +436,7 @@ static void judge_op(struct trial *trial, const struct kv_op *op)
     (void)kv_scan_end(&rows);
 }
 
-/* What a replica or a joining replica deletes of its own chain is the other judges' matter. */
+/* What a replica or a joining replica deletes of its own keys is the other judges' matter. */
 static bool is_to_be_judged(const struct sim_process *node, const struct kv_op *op)
 {
     if (op->kind == KV_OP_PUT || (op->family != CN_FAMILY_OBJECTS &&
@@ -427,7 +448,8 @@ static bool is_to_be_judged(const struct sim_process *node, const struct kv_op *
     struct cn_key end = cn_key_chain(chain + 1);
     bool leaves_chain = op->kind == KV_OP_DELETE_RANGE &&
                         (op->value.length == 0 || slice_compare(op->value, cn_key_slice(&end)) > 0);
-    return leaves_chain || chain >= SIM_CHAINS_MAX || !has_role(node, chain);
+    return leaves_chain || chain >= SIM_CHAINS_MAX || !has_role(node, chain) ||
+           (op->family == CN_FAMILY_OBJECTS && leftovers_may_be_lost(chain));
 }
 
 void deletions_judge(const struct sim_process *node, const struct kv_batch *batch)
@@ -435,8 +457,10 @@ void deletions_judge(const struct sim_process *node, const struct kv_batch *batc
     orders_observe_batch(node, batch);
     losses_observe_batch(node, batch);
     histories_observe_batch(node, batch);
-    if (restarts_count() > 0)
+    if (restarts_count() > 0) {
         watch_roles(node);
+        leftovers_observe_batch(node, batch);
+    }
     size_t first = 0;
     while (first < batch->count && !is_to_be_judged(node, &batch->ops[first]))
         first++;

@@ -20,6 +20,7 @@ enum deletion_kind {
     DELETION_DEAD_ATTEMPT,
     DELETION_DELETED_GROUP,
     DELETION_LOST_HISTORY,
+    DELETION_LOST_LEFTOVER, /* of a split, after a restart of the child has lost it */
     DELETION_KINDS
 };
 

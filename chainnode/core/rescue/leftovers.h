@@ -1,0 +1,21 @@
+/* Sets aside the leftovers of a split that a restart of their heir has lost (R62, heirs.h).
+ *
+ * The source is a stale replica or a head, and is unchanged: its leftovers are deleted as usual
+ * afterwards. Until it is finished the new copy has the state DISCARDING, so that what an
+ * interrupted job leaves behind is deleted. */
+#ifndef CATENA_CHAINNODE_CORE_LEFTOVERS_H
+#define CATENA_CHAINNODE_CORE_LEFTOVERS_H
+
+#include "chainnode/core/types/cn_internal.h"
+
+/* If this record of OBJECTS (or its head) is a leftover that must be set aside before it is
+ * deleted: the heir that may have lost it. Otherwise NULL. */
+const struct cn_chain *cn_leftover_lost_by(const struct cn_core *core, const struct cn_chain *copy,
+                                           struct slice key, struct slice value);
+/* Starts a CN_JOB_LEFTOVERS. No other job may be running. */
+void cn_leftovers_begin(struct cn_core *core, const struct cn_chain *copy,
+                        const struct cn_chain *heir);
+/* Its next step. */
+void cn_leftovers_write(struct cn_core *core, struct kv_batch *batch);
+
+#endif

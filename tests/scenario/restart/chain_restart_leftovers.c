@@ -1,0 +1,290 @@
+/* A child chain is restarted while only the leftovers of its parent have the lost keys (R62). */
+#include "chainnode/core/format/disk_chains.h"
+#include "chainnode/core/format/rows_codec.h"
+#include "chainnode/core/replica/set_aside_table.h"
+#include "tests/scenario/restart/restarts.h"
+
+enum { KEYS = 16, PRUNE_US = 6000000, UPLOAD = 77, KEY_BYTES = 16 };
+
+static const char *name_of(const char *kind, unsigned i)
+{
+    static char name[KEY_BYTES];
+    return text_format(name, sizeof name, "%s-%02u", kind, i);
+}
+
+/* Node 3 has the old keys in a stale replica. Node 1 alone has the lost ones, each with a chunk. */
+static void put_keys(void)
+{
+    world->tells_deaths = true;
+    begin_to_join();
+    end_joining();
+    for (unsigned i = 0; i < KEYS; i++)
+        put(name_of("old", i), "x");
+    world_advance(world, SETTLE_US);
+    world_crash(world, 3, SIZE_MAX);
+    reconfigure("1");
+    for (unsigned i = 0; i < KEYS; i++) {
+        world_stage(world, 0, name_of("lost", i), UPLOAD + i, 0, "chunk");
+        world_run(world);
+        expect(world_publish(world, 0, name_of("lost", i), UPLOAD + i, 1, 5, 5), ERR_OK);
+    }
+}
+
+static unsigned keys_of(const char *kind, uint32_t chain)
+{
+    unsigned count = 0;
+    for (unsigned i = 0; i < KEYS; i++)
+        count += world_chain_of(world, name_of(kind, i)) == chain ? 1 : 0;
+    ck_assert_uint_gt(count, 0);
+    return count;
+}
+
+static void start_again(uint32_t node)
+{
+    world_restart(world, node);
+    world_push_all(world);
+    world_advance(world, SETTLE_US);
+}
+
+static void join(uint32_t chain, const char *members, uint32_t node)
+{
+    world_row_push(world, chain, members, node);
+    for (unsigned i = 0; i < 300 && !world->rows[chain].is_synced; i++)
+        world_advance(world, 10000);
+    ck_assert(world->rows[chain].is_synced);
+}
+
+/* The parent moves to node 4 before it has deleted anything, because the child's only replica is on
+ * node 2, which is down. */
+static void lose_child(void)
+{
+    ck_assert(world_split_now(world));
+    world_row_push(world, 1, "2", 0);
+    world_crash(world, 2, SIZE_MAX);
+    world_push_all(world);
+    join(0, "1", 4);
+    world_crash(world, 1, SIZE_MAX);
+    world_row_push(world, 0, "4", 0);
+    world_advance(world, SETTLE_US);
+    ck_assert_uint_eq(world_rows(world, 4, CN_FAMILY_OBJECTS, 0), (size_t)2 * KEYS);
+    start_again(3);
+}
+
+static const struct wire_message *ask(uint32_t node, struct wire_rescue request)
+{
+    request.request = ++world->next_request;
+    world_client(world, node, 1, &(struct wire_message){.type = WIRE_RESCUE, .u.rescue = request});
+    const struct wire_message *reply = world_reply(world, request.request);
+    ck_assert_int_eq(reply->type, WIRE_RESCUED);
+    return reply;
+}
+
+/* Reads the copy as `catena admin recover` does. */
+static unsigned count_objects(uint32_t node, struct wire_copy copy)
+{
+    struct wire_rescue next = {.step = WIRE_RESCUE_NEXT,
+                               .number = copy.number,
+                               .chain = copy.chain,
+                               .restart_epoch = copy.restart.epoch};
+    struct wire_rescue chunk = next;
+    char key[KEY_BYTES];
+    chunk.step = WIRE_RESCUE_CHUNK;
+    for (unsigned count = 0;; count++) {
+        struct wire_lost_object object = ask(node, next)->u.rescued.object;
+        if (object.bucket == 0)
+            return count;
+        memcpy(key, object.key.data, object.key.length);
+        next.bucket = object.bucket;
+        next.key = slice_of(key, object.key.length);
+        next.made = object.made;
+        chunk.upload = object.upload;
+        if (object.chunk_count > 0)
+            ck_assert(slice_equal(buf_slice(ask(node, chunk)->payload), slice_of_text("chunk")));
+    }
+}
+
+/* The objects in all set-aside copies of the chain. */
+static unsigned count_set_aside(uint32_t node, uint32_t chain)
+{
+    unsigned count = 0;
+    for (struct wire_copy copy = {.number = world->chains - 1};;) {
+        const struct wire_rescued *reply =
+            &ask(node, (struct wire_rescue){.number = copy.number + 1})->u.rescued;
+        if (reply->copies_count == 0)
+            return count;
+        copy = reply->copies[0];
+        ck_assert_int_eq(copy.state, WIRE_COPY_SET_ASIDE);
+        ck_assert_uint_eq(count_objects(node, copy), copy.objects);
+        count += copy.chain == chain ? (unsigned)copy.objects : 0;
+    }
+}
+
+static void assert_is_pruned(uint32_t node)
+{
+    ck_assert_uint_eq(world_rows(world, node, CN_FAMILY_OBJECTS, 0),
+                      keys_of("old", 0) + keys_of("lost", 0));
+    ck_assert_uint_eq(cn_set_aside_summary(world->nodes[node].core).waiting, 0);
+}
+
+static void set_full(uint32_t node, bool is_full)
+{
+    world_event(world, node, &(struct cn_event){.kind = CN_EVENT_SPACE, .is_full = is_full});
+}
+
+START_TEST(the_head_of_the_parent_sets_the_lost_keys_aside_before_it_deletes_them)
+{
+    lose_child();
+    restart_from(1, 3);
+    world_advance(world, PRUNE_US);
+    ck_assert_uint_eq(count_set_aside(4, 1), keys_of("lost", 1));
+    ck_assert(has_alarm("SET_ASIDE"));
+    assert_is_pruned(4);
+}
+END_TEST
+
+START_TEST(a_restart_without_a_position_loses_all_leftovers)
+{
+    lose_child();
+    restart_from(1, 4);
+    world_advance(world, PRUNE_US);
+    ck_assert_uint_eq(count_set_aside(4, 1), keys_of("old", 1) + keys_of("lost", 1));
+    assert_is_pruned(4);
+}
+END_TEST
+
+START_TEST(an_interrupted_copy_is_deleted_and_made_again)
+{
+    lose_child();
+    order_restart(1, 3);
+    world_push_all(world);
+    uint32_t number = CN_SET_ASIDE_FIRST;
+    for (unsigned i = 0; i < 1000 && world_rows(world, 4, CN_FAMILY_OBJECTS, number) == 0; i++)
+        world_advance(world, 5000);
+    ck_assert_uint_gt(world_rows(world, 4, CN_FAMILY_OBJECTS, number), 0);
+    ck_assert_uint_eq(world_rows(world, 4, CN_FAMILY_CHUNKS, number), 0);
+    world_crash(world, 4, SIZE_MAX);
+    world_restart(world, 4);
+    world_row_push(world, 0, "4", 0);
+    world_advance(world, PRUNE_US);
+    ck_assert_uint_eq(count_set_aside(4, 1), keys_of("lost", 1));
+    assert_is_pruned(4);
+}
+END_TEST
+
+START_TEST(on_a_full_disk_the_lost_keys_wait)
+{
+    lose_child();
+    set_full(4, true);
+    restart_from(1, 3);
+    world_advance(world, PRUNE_US);
+    ck_assert_uint_gt(cn_set_aside_summary(world->nodes[4].core).waiting, 0);
+    set_full(4, false);
+    world_advance(world, PRUNE_US);
+    ck_assert_uint_eq(count_set_aside(4, 1), keys_of("lost", 1));
+    assert_is_pruned(4);
+}
+END_TEST
+
+START_TEST(a_stale_parent_sets_the_lost_keys_aside_before_its_resync)
+{
+    lose_child();
+    restart_from(0, 3);
+    restart_from(1, 3);
+    world_advance(world, PRUNE_US);
+    world_restart(world, 4);
+    join(0, "3", 4);
+    ck_assert_uint_eq(count_set_aside(4, 0), keys_of("lost", 0));
+    ck_assert_uint_eq(count_set_aside(4, 1), keys_of("lost", 1));
+}
+END_TEST
+
+START_TEST(a_stale_parent_sets_the_lost_keys_aside_before_it_is_deleted)
+{
+    lose_child();
+    restart_from(0, 3);
+    restart_from(1, 3);
+    world->gives_up_old = true;
+    start_again(4);
+    world_advance(world, PRUNE_US);
+    ck_assert_uint_eq(world_rows(world, 4, CN_FAMILY_OBJECTS, 0), 0);
+    ck_assert_uint_eq(count_set_aside(4, 1), keys_of("lost", 1));
+}
+END_TEST
+
+START_TEST(a_stale_parent_that_was_restarted_first_waits_for_the_child)
+{
+    lose_child();
+    restart_from(0, 3);
+    world_restart(world, 4);
+    world_row_push(world, 0, "3", 4);
+    world_advance(world, PRUNE_US);
+    ck_assert_uint_ne(world->nodes[4].flags[0] & WIRE_REPORT_BLOCKED, 0);
+    restart_from(1, 3);
+    world_advance(world, PRUNE_US);
+    ck_assert(world->rows[0].is_synced);
+    ck_assert_uint_eq(count_set_aside(4, 1), keys_of("lost", 1));
+}
+END_TEST
+
+START_TEST(a_node_with_both_halves_sets_each_key_aside_once)
+{
+    lose_child();
+    restart_from(1, 3);
+    start_again(1);
+    join(0, "4", 1);
+    ck_assert_uint_eq(count_set_aside(1, 1), keys_of("lost", 1));
+}
+END_TEST
+
+START_TEST(a_restart_from_before_the_split_loses_no_leftovers)
+{
+    world_row_push(world, 0, "1", 0);
+    struct world_row *row = &world->rows[0];
+    row->restarts[row->restarts_count++] = (struct wire_restart){.epoch = row->epoch + 1};
+    reconfigure("1");
+    ck_assert(world_split_now(world));
+    world_advance(world, PRUNE_US);
+    ck_assert_uint_eq(count_set_aside(1, 1), 0);
+    assert_is_pruned(1);
+}
+END_TEST
+
+/* Chain 3 is split off chain 1, whose keys chain 0 still has. */
+START_TEST(the_keys_of_a_grandchild_are_kept_and_set_aside_too)
+{
+    lose_child();
+    world->rows[3] = world->rows[1];
+    world->rows[2] = world->rows[0];
+    world->chains = 4;
+    for (uint32_t chain = 0; chain < 4; chain++) {
+        world->rows[chain].splits = 2;
+        world_row_push(world, chain, chain == 0 ? "4" : "2", 0);
+    }
+    world_advance(world, SETTLE_US);
+    restart_from(1, 3);
+    restart_from(2, 3);
+    world_advance(world, PRUNE_US);
+    restart_from(3, 3);
+    world_advance(world, 2 * (uint64_t)PRUNE_US);
+    for (uint32_t chain = 1; chain < 4; chain++)
+        ck_assert_uint_eq(count_set_aside(4, chain), keys_of("lost", chain));
+    assert_is_pruned(4);
+}
+END_TEST
+
+int main(void)
+{
+    const TTest *tests[] = {
+        the_head_of_the_parent_sets_the_lost_keys_aside_before_it_deletes_them,
+        a_restart_without_a_position_loses_all_leftovers,
+        an_interrupted_copy_is_deleted_and_made_again,
+        on_a_full_disk_the_lost_keys_wait,
+        a_stale_parent_sets_the_lost_keys_aside_before_its_resync,
+        a_stale_parent_sets_the_lost_keys_aside_before_it_is_deleted,
+        a_stale_parent_that_was_restarted_first_waits_for_the_child,
+        a_node_with_both_halves_sets_each_key_aside_once,
+        a_restart_from_before_the_split_loses_no_leftovers,
+        the_keys_of_a_grandchild_are_kept_and_set_aside_too,
+    };
+    return fixture_run("chain_restart_leftovers", tests, ARRAY_COUNT(tests), put_keys);
+}
