@@ -173,6 +173,7 @@ static bool strike(struct run *run, const struct strike *strike)
     prng_init(&rig->prng, run->options->seed + run->done + 1);
     strike_run(strike, rig);
     fault.end_us = clock_monotonic_us();
+    fault.second_lasted_us = rig->beside_lasted_us;
     uint64_t whole_ms = nemesis->whole_ms + (beside == NULL ? 0 : beside->whole_ms);
     fault.whole_us =
         rig_wait_whole(rig, fault.end_us, whole_ms * 1000ull * VERDICT_WHOLE_PATIENCE, &why);

@@ -4,6 +4,7 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
+#include "tools/chaos/nemesis/nemesis.h"
 #include "tools/chaos/report/verdict.h"
 #include "tools/chaos/workload/crew.h"
 #include "tools/chaos/workload/offer.h"
@@ -123,6 +124,47 @@ START_TEST(a_pair_may_stall_clients_only_for_as_long_as_its_first_harm_does)
     ck_assert_int_eq(holds(), _i == 0);
 }
 
+static const struct {
+    const char *name;
+    uint64_t second_lasted_s;
+    bool holds;
+} long_pairs[] = {
+    {"file-lost+disks-swapped", 58, true},     {"kill-host+power-cut-all", 58, true},
+    {"file-lost+disks-swapped", 5, false},     /* the wait went on after the second fault */
+    {"file-lost+cut-link", 58, false},         /* failover has to end the wait */
+    {"kill-host+masters-restored", 58, false}, /* the cluster decides how long this one lasts */
+};
+
+/* 60 s without an answer. */
+START_TEST(a_pair_may_stall_clients_while_its_second_harm_keeps_servers_away)
+{
+    struct strike strike;
+    struct fault pair = {.begin_us = 2000000,
+                         .end_us = 61000000,
+                         .whole_us = 62000000,
+                         .second_lasted_us = long_pairs[_i].second_lasted_s * 1000000};
+    ck_assert(strike_find(long_pairs[_i].name, &strike));
+    strike_name(&strike, pair.name);
+    history_write_fault(&crew.history, &pair);
+    done(LINEAR_READ, "register-1", 0, 2);
+    done(LINEAR_READ, "register-1", 0, 62);
+    ck_assert_int_eq(holds(), long_pairs[_i].holds);
+}
+
+START_TEST(the_overtime_of_a_pair_counts_once)
+{
+    struct fault pair = {.name = "kill-all+disks-swapped",
+                         .begin_us = 2000000,
+                         .end_us = 42000000,
+                         .whole_us = 82000000,
+                         .second_lasted_us = 38000000};
+    history_write_fault(&crew.history, &pair);
+    done(LINEAR_READ, "register-1", 0, 2);
+    done(LINEAR_READ, "register-1", 0, 82);
+    ck_assert(!holds());
+    ck_assert(says("users waited"));
+}
+
 START_TEST(a_broken_promise_is_laid_to_its_fault_and_workload)
 {
     fault("first", 10);
@@ -217,6 +259,9 @@ int main(void)
     tcase_add_test(tcase, a_value_may_be_seen_with_its_version_and_without);
     tcase_add_loop_test(tcase, a_pair_may_stall_clients_only_for_as_long_as_its_first_harm_does, 0,
                         2);
+    tcase_add_loop_test(tcase, a_pair_may_stall_clients_while_its_second_harm_keeps_servers_away, 0,
+                        sizeof long_pairs / sizeof *long_pairs);
+    tcase_add_test(tcase, the_overtime_of_a_pair_counts_once);
     tcase_add_test(tcase, a_broken_promise_is_laid_to_its_fault_and_workload);
     tcase_add_test(tcase, the_report_names_only_promises_that_were_judged);
     tcase_add_test(tcase, a_finding_counts_once_for_its_key_and_stays_text);

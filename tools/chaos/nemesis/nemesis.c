@@ -197,6 +197,7 @@ void strike_run(const struct strike *strike, struct rig *rig)
 {
     const struct nemesis *both[2] = {strike->nemesis, strike->beside};
     rig->detail[0] = rig->beside_detail[0] = '\0';
+    rig->beside_lasted_us = 0;
     rig->is_pair = strike->beside != NULL;
     rig->is_pair_of_events = strike_is_of_events(strike);
     for (size_t i = 0; i < 2; i++) {

@@ -174,14 +174,32 @@ static void set_limits(struct outage *outage, const struct nemesis *nemesis)
     outage->whole_limit_us += nemesis->whole_ms * 1000ull;
 }
 
-/* The first harm of a pair stays while the second is done. If clients may wait for all of it, they
- * may for that time too. */
-static void allow_overtime(struct outage *outage, const struct nemesis *first, uint64_t lasted_us)
+static uint64_t larger(uint64_t a, uint64_t b)
 {
-    uint64_t usual_us = first->lasts_ms * 1000ull;
-    uint64_t over_us = lasted_us > usual_us ? lasted_us - usual_us : 0;
-    outage->read_limit_us += first->read_ms >= first->lasts_ms ? over_us : 0;
-    outage->write_limit_us += first->write_ms >= first->lasts_ms ? over_us : 0;
+    return a > b ? a : b;
+}
+
+/* If clients may wait for all of a harm, they may also wait while it lasts longer than usual. */
+static uint64_t overtime_us(const struct nemesis *nemesis, uint32_t limit_ms, uint64_t lasted_us)
+{
+    uint64_t usual_us = nemesis->lasts_ms * 1000ull;
+    return limit_ms >= nemesis->lasts_ms && lasted_us > usual_us ? lasted_us - usual_us : 0;
+}
+
+/* The first harm of a pair stays while the second is done, so only the larger overtime counts. The
+ * second may hold the last replicas that the first has left. It gets no overtime if it waits for
+ * the cluster, because a slow recovery would then extend its own limit. */
+static void allow_overtime(struct outage *outage, const struct strike *pair,
+                           const struct fault *fault)
+{
+    const struct nemesis *first = pair->nemesis;
+    const struct nemesis *second = pair->beside;
+    uint64_t first_us = fault->end_us - fault->begin_us;
+    uint64_t second_us = (second->needs & NEEDS_PEACE) == 0 ? fault->second_lasted_us : 0;
+    outage->read_limit_us += larger(overtime_us(first, first->read_ms, first_us),
+                                    overtime_us(second, second->read_ms, second_us));
+    outage->write_limit_us += larger(overtime_us(first, first->write_ms, first_us),
+                                     overtime_us(second, second->write_ms, second_us));
 }
 
 static void measure(struct verdict *verdict, const struct book *book, const struct faults *faults,
@@ -199,7 +217,7 @@ static void measure(struct verdict *verdict, const struct book *book, const stru
     set_limits(outage, strike.nemesis);
     if (strike.beside != NULL) {
         set_limits(outage, strike.beside);
-        allow_overtime(outage, strike.nemesis, fault->end_us - fault->begin_us);
+        allow_overtime(outage, &strike, fault);
     }
     if (fault->whole_us == 0 ||
         fault->whole_us - fault->end_us > VERDICT_WHOLE_PATIENCE * outage->whole_limit_us) {

@@ -92,7 +92,9 @@ void rig_strike_beside(struct rig *rig)
     for (uint32_t i = 0; i < rig->host_count; i++)
         may_end[i] = rig->hosts[i].is_expected_to_end;
     rig->is_beside = true;
+    uint64_t begin_us = clock_monotonic_us();
     strike(rig);
+    rig->beside_lasted_us = clock_monotonic_us() - begin_us;
     rig->is_beside = false;
     /* What the first one has cut stays so until it says otherwise, and who it may kill may die. */
     memcpy(rig->network.links, links, sizeof links);

@@ -55,10 +55,11 @@ struct rig {
     /* A second harm, done whole within the first wait of the first one; NULL: none, or it is done.
      */
     void (*beside)(struct rig *rig);
-    bool is_beside;          /* it is being done */
-    bool is_pair_of_events;  /* both are events of the table (events.h), and have to overlap */
-    bool is_beside_deferred; /* waiting does not start the second one for now */
-    bool is_pair;            /* there is or was one */
+    bool is_beside;            /* it is being done */
+    bool is_pair_of_events;    /* both are events of the table (events.h), and have to overlap */
+    bool is_beside_deferred;   /* waiting does not start the second one for now */
+    bool is_pair;              /* there is or was one */
+    uint64_t beside_lasted_us; /* 0 until it is done */
     char beside_detail[120];
     bool has_declined[2]; /* the first and the second fault called rig_decline() */
     struct text trouble;

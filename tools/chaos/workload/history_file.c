@@ -125,6 +125,9 @@ void history_write_fault(struct history_writer *writer, const struct fault *faul
     text_append(text, "\",\"begin_us\":%llu,\"end_us\":%llu,\"whole_us\":%llu%s",
                 (unsigned long long)fault->begin_us, (unsigned long long)fault->end_us,
                 (unsigned long long)fault->whole_us, fault->is_hook ? ",\"by\":\"hook\"" : "");
+    if (fault->second_lasted_us != 0)
+        text_append(text, ",\"second_lasted_us\":%llu",
+                    (unsigned long long)fault->second_lasted_us);
     for (uint32_t i = 0; i < fault->events_count; i++)
         text_append(text, "%s\"%s\"", i == 0 ? ",\"events\":[" : ",",
                     coverage_event_name(fault->events[i]));
@@ -278,17 +281,19 @@ static bool read_events(const cJSON *line, struct fault *fault)
 static bool read_fault(const cJSON *line, const char *name, struct faults *faults)
 {
     struct fault fault = {0};
-    double times[3];
+    double times[4];
     const char *detail = cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(line, "detail"));
     if (!read_number(line, "begin_us", TIME_MAX, &times[0]) ||
         !read_number(line, "end_us", TIME_MAX, &times[1]) ||
-        !read_number(line, "whole_us", TIME_MAX, &times[2]) || !read_events(line, &fault))
+        !read_number(line, "whole_us", TIME_MAX, &times[2]) ||
+        !read_number(line, "second_lasted_us", TIME_MAX, &times[3]) || !read_events(line, &fault))
         return false;
     (void)text_format(fault.name, sizeof fault.name, "%s", name);
     (void)text_format(fault.detail, sizeof fault.detail, "%s", detail == NULL ? "" : detail);
     fault.begin_us = (uint64_t)times[0];
     fault.end_us = (uint64_t)times[1];
     fault.whole_us = (uint64_t)times[2];
+    fault.second_lasted_us = (uint64_t)times[3];
     fault.is_hook = cJSON_GetObjectItemCaseSensitive(line, "by") != NULL;
     faults->items = mem_realloc(faults->items, (faults->count + 1) * sizeof fault);
     faults->items[faults->count++] = fault;

@@ -55,9 +55,10 @@ struct fault {
     char name[48];
     char detail[120]; /* to whom it was done */
     uint64_t begin_us;
-    uint64_t end_us;   /* the cause was taken away */
-    uint64_t whole_us; /* every chain had all replicas again; 0: never */
-    bool is_hook;      /* made by a command of the user's: no limits of a nemesis hold */
+    uint64_t end_us;           /* the cause was taken away */
+    uint64_t whole_us;         /* every chain had all replicas again; 0: never */
+    uint64_t second_lasted_us; /* how long the second fault of a pair took; 0: none, or unknown */
+    bool is_hook;              /* made by a command of the user's: no limits of a nemesis hold */
     /* The events of the table that it was; the second began during the first. */
     enum coverage_event events[2];
     uint32_t events_count;
