@@ -16,10 +16,12 @@ struct cn_lineage {
     uint32_t splits;        /* the copy has the keys that the chain had after this many splits */
 };
 
-/* How far a stale replica has been searched for leftovers that restarts lost (heirs.h). */
+/* How far a replica has been searched for leftovers that restarts lost (heirs.h). */
 struct cn_leftovers {
     uint64_t restarts;  /* cn_heirs_restarts at that time */
-    uint32_t next_heir; /* those with lower numbers are done */
+    uint32_t next_heir; /* a stale replica: those with lower numbers are done */
+    uint32_t copy;      /* a head: the set-aside copy that its last search made; 0: none */
+    uint32_t given_up;  /* the heir of that copy, once an operator has discarded it; 0: none */
 };
 
 /* The key log (key_log.h) has the entries in (first, last], as of the last batch emitted. */

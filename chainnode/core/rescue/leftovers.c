@@ -31,6 +31,25 @@ static bool is_set_aside(const struct cn_core *core, const struct leftover *left
     return is_there;
 }
 
+/* A discard holds only for the restarts that the copy was made for. */
+static bool is_given_up(const struct cn_core *core, const struct cn_chain *copy,
+                        const struct cn_chain *heir)
+{
+    const struct cn_leftovers *done = CN_LEFTOVERS(copy);
+    return done->given_up != 0 && done->given_up == heir->id &&
+           done->restarts == cn_heirs_restarts(core, copy);
+}
+
+void cn_leftovers_note_discard(struct cn_core *core, const struct wire_copy *discarded)
+{
+    size_t cursor = 0;
+    for (struct cn_chain *chain; (chain = map_next(&core->chains, &cursor, NULL)) != NULL;) {
+        struct cn_leftovers *done = CN_LEFTOVERS(chain);
+        if (done->copy == discarded->number)
+            *done = (struct cn_leftovers){.restarts = done->restarts, .given_up = discarded->chain};
+    }
+}
+
 static const struct cn_chain *lost_by(const struct cn_core *core, const struct cn_chain *copy,
                                       struct slice key, struct slice value,
                                       struct leftover *leftover)
@@ -40,7 +59,7 @@ static const struct cn_chain *lost_by(const struct cn_core *core, const struct c
         return NULL;
     uint64_t bucket = leftover->name.bucket;
     const struct cn_chain *heir = cn_heir_of_key(core, copy, bucket, leftover->name.name);
-    if (heir == NULL)
+    if (heir == NULL || is_given_up(core, copy, heir))
         return NULL;
     const struct wire_copy aside = {.flags = WIRE_COPY_INCOMPLETE,
                                     .restart = cn_heir_restart(copy, heir)};
@@ -106,13 +125,17 @@ static bool take_record(struct cn_core *core, unsigned family, struct slice key,
     return true;
 }
 
-/* A head searches again whenever it meets a lost record that it would delete. */
+/* A head searches again whenever it meets a lost record that it would delete. It has deleted the
+ * records of one search before it begins the next, so it remembers only the last copy. */
 static void end(struct cn_core *core)
 {
     struct cn_rescue_job *job = &CN_RESCUE(core)->job;
     struct cn_chain *source = cn_chain_get(core, job->from);
     if (source->role == CN_ROLE_NONE)
-        *CN_LEFTOVERS(source) = (struct cn_leftovers){job->restarts, job->heir + 1};
+        *CN_LEFTOVERS(source) =
+            (struct cn_leftovers){.restarts = job->restarts, .next_heir = job->heir + 1};
+    else if (map_get(&CN_RESCUE(core)->set_aside, job->to) != NULL)
+        *CN_LEFTOVERS(source) = (struct cn_leftovers){.restarts = job->restarts, .copy = job->to};
     job->phase = CN_JOB_DONE;
 }
 

@@ -12,6 +12,9 @@
  * deleted: the heir that may have lost it. Otherwise NULL. */
 const struct cn_chain *cn_leftover_lost_by(const struct cn_core *core, const struct cn_chain *copy,
                                            struct slice key, struct slice value);
+/* An operator has discarded this set-aside copy. If a head has made it of its leftovers, that head
+ * may delete them without another copy. This is not stored: a new head or process copies again. */
+void cn_leftovers_note_discard(struct cn_core *core, const struct wire_copy *discarded);
 /* Starts a CN_JOB_LEFTOVERS. No other job may be running. */
 void cn_leftovers_begin(struct cn_core *core, const struct cn_chain *copy,
                         const struct cn_chain *heir);

@@ -16,6 +16,7 @@
 #include "chainnode/core/replica/refuse.h"
 #include "chainnode/core/replica/set_aside_table.h"
 #include "chainnode/core/replica/structs.h"
+#include "chainnode/core/rescue/leftovers.h"
 #include "chainnode/core/rescue/rescue_steps.h"
 #include "chainnode/core/state/effects.h"
 #include "chainnode/core/state/keys.h"
@@ -304,6 +305,8 @@ static bool has_object_lock(const struct cn_core *core)
 static void set_state(struct cn_core *core, uint64_t conn, uint64_t request,
                       struct cn_set_aside *aside, enum wire_copy_state state)
 {
+    if (state == WIRE_COPY_DISCARDING)
+        cn_leftovers_note_discard(core, &aside->copy);
     aside->copy.state = (uint8_t)state;
     aside->is_dirty = true;
     CN_RESCUE(core)->has_dirty = true;

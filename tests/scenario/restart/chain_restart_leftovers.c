@@ -74,6 +74,8 @@ static const struct wire_message *ask(uint32_t node, struct wire_rescue request)
 {
     request.request = ++world->next_request;
     world_client(world, node, 1, &(struct wire_message){.type = WIRE_RESCUE, .u.rescue = request});
+    if (request.step == WIRE_RESCUE_DISCARD)
+        world_await_reply(world, request.request, 200000);
     const struct wire_message *reply = world_reply(world, request.request);
     ck_assert_int_eq(reply->type, WIRE_RESCUED);
     return reply;
@@ -185,6 +187,51 @@ START_TEST(on_a_full_disk_the_lost_keys_wait)
 }
 END_TEST
 
+/* Discards the node's next copy before its head has looked at the leftovers again. */
+static void discard_at_once(uint32_t node)
+{
+    const struct wire_rescue list = {.number = CN_SET_ASIDE_FIRST};
+    struct wire_copy copy = {0};
+    for (unsigned i = 0; i < 300 && copy.state != WIRE_COPY_SET_ASIDE; i++) {
+        world_advance(world, 20000);
+        const struct wire_rescued *reply = &ask(node, list)->u.rescued;
+        if (reply->copies_count > 0)
+            copy = reply->copies[0];
+    }
+    ck_assert_int_eq(copy.state, WIRE_COPY_SET_ASIDE);
+    (void)ask(node, (struct wire_rescue){.step = WIRE_RESCUE_DISCARD,
+                                         .number = copy.number,
+                                         .chain = copy.chain,
+                                         .restart_epoch = copy.restart.epoch});
+    ck_assert_uint_eq(world_rows(world, node, CN_FAMILY_OBJECTS, 0),
+                      keys_of("old", 0) + keys_of("lost", 0) + keys_of("lost", 1));
+}
+
+START_TEST(leftovers_whose_copy_is_discarded_are_not_set_aside_again)
+{
+    lose_child();
+    order_restart(1, 3);
+    world_push_all(world);
+    discard_at_once(4);
+    world_advance(world, PRUNE_US);
+    ck_assert_uint_eq(count_set_aside(4, 1), 0);
+    assert_is_pruned(4);
+}
+END_TEST
+
+START_TEST(a_discard_does_not_give_up_what_a_later_restart_loses)
+{
+    lose_child();
+    order_restart(1, 3);
+    world_push_all(world);
+    discard_at_once(4);
+    restart_from(1, 4);
+    world_advance(world, PRUNE_US);
+    ck_assert_uint_eq(count_set_aside(4, 1), keys_of("lost", 1));
+    assert_is_pruned(4);
+}
+END_TEST
+
 START_TEST(a_stale_parent_sets_the_lost_keys_aside_before_its_resync)
 {
     lose_child();
@@ -279,6 +326,8 @@ int main(void)
         a_restart_without_a_position_loses_all_leftovers,
         an_interrupted_copy_is_deleted_and_made_again,
         on_a_full_disk_the_lost_keys_wait,
+        leftovers_whose_copy_is_discarded_are_not_set_aside_again,
+        a_discard_does_not_give_up_what_a_later_restart_loses,
         a_stale_parent_sets_the_lost_keys_aside_before_its_resync,
         a_stale_parent_sets_the_lost_keys_aside_before_it_is_deleted,
         a_stale_parent_that_was_restarted_first_waits_for_the_child,
