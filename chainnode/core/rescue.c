@@ -177,6 +177,8 @@ static void end_job(struct cn_core *core)
     struct cn_rescue_job *job = &CN_RESCUE(core)->job;
     if (job->kind == CN_JOB_SPLIT || job->kind == CN_JOB_SET_ASIDE)
         reload(core, cn_chain_get(core, job->kind == CN_JOB_SPLIT ? job->to : job->from));
+    if (job->kind == CN_JOB_LEFTOVERS && job->to != 0)
+        CN_RESCUE(core)->is_prune_due = true;
     *job = (struct cn_rescue_job){0};
     CN_RESCUE(core)->is_look_due = true;
 }

@@ -105,6 +105,7 @@ struct cn_rescue {
     struct cn_rescue_job job;
     struct map set_aside; /* number -> struct cn_set_aside */
     bool is_look_due;     /* a row or a stale copy has changed */
+    bool is_prune_due;    /* a job has set leftovers aside, so their head can delete them */
     bool has_dirty;       /* the record of some set-aside copy has to be written */
     bool has_stuck_share; /* see cn_is_share_stuck */
     bool has_policies;    /* some bucket of the map has had a coding policy (R102) */

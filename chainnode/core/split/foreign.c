@@ -21,6 +21,7 @@
 
 /* At most 25,600 rows a second are looked at, and 6,400 deleted. */
 enum { ROWS_AT_ONCE = 256, DELETED_AT_ONCE = 64, PAUSE_US = 10000, REST_US = 1000000, TRIES = 5 };
+enum { COMMIT_US = 100000 }; /* time for the deletions of one walk to commit */
 
 static const unsigned families[] = {CN_FAMILY_OBJECTS, CN_FAMILY_MULTI, CN_FAMILY_UPLOADS};
 
@@ -44,10 +45,18 @@ static bool do_halves_serve(const struct cn_core *core, const struct cn_chain *c
     return core->map_version >= chain->row.version;
 }
 
+/* A walk beside the job would pass some copied records as lost, and could begin the next heir's job
+ * before they are deleted. */
+static bool is_being_copied(const struct cn_core *core, const struct cn_chain *chain)
+{
+    const struct cn_rescue_job *job = &CN_RESCUE(core)->job;
+    return job->kind == CN_JOB_LEFTOVERS && job->from == chain->id;
+}
+
 static bool may_have_foreign(const struct cn_core *core, const struct cn_chain *chain)
 {
     return cn_is_head(chain) && !chain->is_halted && chain->row.splits > chain->pruned &&
-           do_halves_serve(core, chain);
+           !is_being_copied(core, chain) && do_halves_serve(core, chain);
 }
 
 /* Who has applied this has applied the deletions before it. Once in each epoch: somebody may have
@@ -236,11 +245,21 @@ static bool has_seen_all(const struct cn_prune *prune, struct cn_chain *chain)
            (changes == 0 || ++chain->prune_tries >= TRIES);
 }
 
+/* Each restarted heir takes two walks, and a chain may have many heirs. So the head does not rest
+ * while lost records wait only for its deletions. The end of their job ends a rest too. */
+static uint64_t pause_after_walk(const struct cn_prune *prune, bool is_last)
+{
+    if (is_last)
+        return PAUSE_US;
+    return prune->has_found && prune->lost_by != 0 ? COMMIT_US : REST_US;
+}
+
 void cn_foreign_tick(struct cn_core *core)
 {
     struct cn_prune *prune = CN_PRUNE(core);
     if (cn_foreign_due_us(core) > core->now_us)
         return;
+    CN_RESCUE(core)->is_prune_due = false;
     prune->due_us = core->now_us + PAUSE_US;
     struct cn_chain *chain = prune->epoch == 0 ? NULL : cn_chain_get(core, prune->chain);
     if (chain == NULL || !may_have_foreign(core, chain) || chain->epoch != prune->epoch) {
@@ -279,11 +298,13 @@ void cn_foreign_tick(struct cn_core *core)
               chain->id, (unsigned long long)chain->epoch);
     }
     prune->epoch = 0;
-    prune->due_us = core->now_us + (is_last ? PAUSE_US : REST_US);
+    prune->due_us = core->now_us + pause_after_walk(prune, is_last);
 }
 
 /* A cluster that was never split has none. */
 uint64_t cn_foreign_due_us(const struct cn_core *core)
 {
-    return core->chains_founded == 0 ? UINT64_MAX : CN_PRUNE(core)->due_us;
+    if (core->chains_founded == 0)
+        return UINT64_MAX;
+    return CN_RESCUE(core)->is_prune_due ? core->now_us : CN_PRUNE(core)->due_us;
 }

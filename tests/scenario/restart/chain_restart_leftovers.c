@@ -187,9 +187,15 @@ START_TEST(on_a_full_disk_the_lost_keys_wait)
 }
 END_TEST
 
-/* Discards the node's next copy before its head has looked at the leftovers again. */
+/* Discards the node's next copy before its head deletes the leftovers. The head waits because the
+ * child's replica on node 3 goes down. */
 static void discard_at_once(uint32_t node)
 {
+    for (unsigned i = 0;
+         i < 1000 && world_rows(world, node, CN_FAMILY_OBJECTS, CN_SET_ASIDE_FIRST) == 0; i++)
+        world_advance(world, 5000);
+    world_crash(world, 3, SIZE_MAX);
+    world_row_push(world, 1, "3", 0);
     const struct wire_rescue list = {.number = CN_SET_ASIDE_FIRST};
     struct wire_copy copy = {0};
     for (unsigned i = 0; i < 300 && copy.state != WIRE_COPY_SET_ASIDE; i++) {
@@ -213,6 +219,8 @@ START_TEST(leftovers_whose_copy_is_discarded_are_not_set_aside_again)
     order_restart(1, 3);
     world_push_all(world);
     discard_at_once(4);
+    world_restart(world, 3);
+    world_row_push(world, 1, "3", 0);
     world_advance(world, PRUNE_US);
     ck_assert_uint_eq(count_set_aside(4, 1), 0);
     assert_is_pruned(4);
@@ -296,18 +304,23 @@ START_TEST(a_restart_from_before_the_split_loses_no_leftovers)
 }
 END_TEST
 
-/* Chain 3 is split off chain 1, whose keys chain 0 still has. */
-START_TEST(the_keys_of_a_grandchild_are_kept_and_set_aside_too)
+/* Chain 0 still has the keys of all the other chains, whose only replicas are on node 2. */
+static void lose_heirs(uint32_t splits)
 {
     lose_child();
-    world->rows[3] = world->rows[1];
-    world->rows[2] = world->rows[0];
-    world->chains = 4;
-    for (uint32_t chain = 0; chain < 4; chain++) {
-        world->rows[chain].splits = 2;
+    world->chains = 1U << splits;
+    for (uint32_t chain = 2; chain < world->chains; chain++)
+        world->rows[chain] = world->rows[chain % 2];
+    for (uint32_t chain = 0; chain < world->chains; chain++) {
+        world->rows[chain].splits = splits;
         world_row_push(world, chain, chain == 0 ? "4" : "2", 0);
     }
     world_advance(world, SETTLE_US);
+}
+
+START_TEST(the_keys_of_a_grandchild_are_kept_and_set_aside_too)
+{
+    lose_heirs(2);
     restart_from(1, 3);
     restart_from(2, 3);
     world_advance(world, PRUNE_US);
@@ -316,6 +329,20 @@ START_TEST(the_keys_of_a_grandchild_are_kept_and_set_aside_too)
     for (uint32_t chain = 1; chain < 4; chain++)
         ck_assert_uint_eq(count_set_aside(4, chain), keys_of("lost", chain));
     assert_is_pruned(4);
+}
+END_TEST
+
+START_TEST(the_head_does_not_rest_between_its_heirs)
+{
+    lose_heirs(2);
+    for (uint32_t chain = 1; chain < 4; chain++)
+        order_restart(chain, 3);
+    world_push_all(world);
+    world_advance(world, PRUNE_US / 2);
+    ck_assert_uint_eq(world_rows(world, 4, CN_FAMILY_OBJECTS, 0),
+                      keys_of("old", 0) + keys_of("lost", 0));
+    for (uint32_t chain = 1; chain < 4; chain++)
+        ck_assert_uint_eq(count_set_aside(4, chain), keys_of("lost", chain));
 }
 END_TEST
 
@@ -334,6 +361,7 @@ int main(void)
         a_node_with_both_halves_sets_each_key_aside_once,
         a_restart_from_before_the_split_loses_no_leftovers,
         the_keys_of_a_grandchild_are_kept_and_set_aside_too,
+        the_head_does_not_rest_between_its_heirs,
     };
     return fixture_run("chain_restart_leftovers", tests, ARRAY_COUNT(tests), put_keys);
 }
