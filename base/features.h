@@ -194,6 +194,9 @@
 /* The leader's status has the time by the masters' clocks, and lifecycle rules need it. */
 #define FEATURES_MASTERS_CLOCK 10u
 
+/* A snapshot begins again under a new id if a chain's head changes during its hold (R93). */
+#define FEATURES_RENEWED_HOLDS 10u
+
 /* What this build can do. */
 #define FEATURES_KNOWN 10u
 

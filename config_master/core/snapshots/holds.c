@@ -1,6 +1,7 @@
 #include "config_master/core/snapshots/holds.h"
 
 #include "base/contract.h"
+#include "base/features.h"
 #include "base/planted.h"
 #include "config_master/core/leader/context.h"
 #include "config_master/core/leader/effects.h"
@@ -27,6 +28,15 @@ void cm_hold_begin(struct cm_core *core, uint64_t snapshot)
     map_init(&hold->reports);
 }
 
+void cm_hold_renew(struct cm_core *core, uint64_t snapshot, uint64_t successor)
+{
+    struct cm_hold *hold = hold_find(core, snapshot);
+    PRE(hold != NULL);
+    cm_map_free(&hold->reports);
+    *hold = (struct cm_hold){.snapshot = successor, .deadline_us = hold->deadline_us};
+    map_init(&hold->reports);
+}
+
 void cm_hold_end(struct cm_core *core, uint64_t snapshot)
 {
     struct cm_hold *hold = hold_find(core, snapshot);
@@ -49,13 +59,25 @@ static bool is_cut(const struct cm_hold *hold, const struct plan_row *row)
            (report->map_version >= row->version || PLANTED(R93_OLD_REPORT));
 }
 
+/* Where holds cannot be renewed, a chain that may have been restarted during one never counts as
+ * cut: its former replicas may have another cut with the same id. */
+static bool may_have_two_cuts(const struct cm_state *state, const struct cm_hold *hold,
+                              const struct cm_chain *chain)
+{
+    const struct plan_row *row = chain->has_decided ? &chain->decided : &chain->active;
+    return state->features < FEATURES_RENEWED_HOLDS && row->restarts_count > 0 &&
+           (row->restarts[row->restarts_count - 1].epoch > chain->active.epoch ||
+            (state->restart_version > hold->snapshot && row->version > hold->snapshot));
+}
+
 static void end_if_due(struct cm_core *core, struct cm_hold *hold)
 {
     const struct cm_state *state = core->state;
     if (hold->proposal != 0)
         return;
     uint32_t chain = 0;
-    while (chain < state->chain_count && is_cut(hold, &state->chains[chain].active))
+    while (chain < state->chain_count && is_cut(hold, &state->chains[chain].active) &&
+           !may_have_two_cuts(state, hold, &state->chains[chain]))
         chain++;
     struct cm_item item = {.kind = CM_ITEM_SNAPSHOT_END};
     item.u.snapshot_end.id = hold->snapshot;

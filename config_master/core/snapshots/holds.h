@@ -15,6 +15,8 @@ enum { CM_HOLD_US = 2000000 };
     "the snapshot was called off because chain %u did not answer in time; writes have resumed"
 
 void cm_hold_begin(struct cm_core *core, uint64_t snapshot);
+/* The hold goes on under the id `successor`, with its deadline and without its reports. */
+void cm_hold_renew(struct cm_core *core, uint64_t snapshot, uint64_t successor);
 void cm_hold_end(struct cm_core *core, uint64_t snapshot);
 void cm_holds_forget(struct cm_core *core);
 /* These two may propose. */

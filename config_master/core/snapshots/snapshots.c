@@ -35,7 +35,7 @@ void cm_snapshots_changed(struct cm_core *core, const struct cm_bucket *bucket,
         [CM_SNAPSHOT_BEGUN] = "begun",           [CM_SNAPSHOT_CREATED] = "created",
         [CM_SNAPSHOT_CALLED_OFF] = "called-off", [CM_SNAPSHOT_LOCKED] = "locked",
         [CM_SNAPSHOT_DELETED] = "deleted",       [CM_SNAPSHOT_EXPIRED] = "expired",
-        [CM_SNAPSHOT_ADOPTED] = "adopted",
+        [CM_SNAPSHOT_ADOPTED] = "adopted",       [CM_SNAPSHOT_RENEWED] = "renewed",
     };
     TRACE(&core->options.trace,
           "bucket-snapshot change=%s bucket=%s name=%s id=%llu locked_until_ms=%llu",
@@ -43,6 +43,8 @@ void cm_snapshots_changed(struct cm_core *core, const struct cm_bucket *bucket,
           (unsigned long long)snapshot->locked_until_ms);
     if (change == CM_SNAPSHOT_BEGUN) {
         cm_hold_begin(core, snapshot->id);
+    } else if (change == CM_SNAPSHOT_RENEWED) {
+        cm_hold_renew(core, snapshot->id, snapshot->version);
     } else if (change == CM_SNAPSHOT_CALLED_OFF) {
         cm_hold_end(core, snapshot->id);
         cm_scheduler_called_off(core, snapshot);

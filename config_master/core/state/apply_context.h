@@ -10,6 +10,7 @@ enum cm_snapshot_change {
     CM_SNAPSHOT_BEGUN,
     CM_SNAPSHOT_CREATED,
     CM_SNAPSHOT_CALLED_OFF,
+    CM_SNAPSHOT_RENEWED, /* called off, and begun again with its `version` as the id */
     CM_SNAPSHOT_LOCKED,
     CM_SNAPSHOT_DELETED,
     CM_SNAPSHOT_EXPIRED, /* deleted by its schedule */

@@ -1,6 +1,7 @@
 #include "config_master/core/state/apply_snapshots.h"
 
 #include "base/date.h"
+#include "base/features.h"
 #include "base/planted.h"
 #include "config_master/core/state/schedules.h"
 
@@ -104,13 +105,32 @@ void cm_apply_snapshot_begin(struct cm_apply *apply, const struct cm_item *item,
     }
 }
 
+/* A former head may have a cut that its successor never got, at another point in the bucket's
+ * history. A chain restart (R62) would bring that cut back, so its id must not become valid. */
+static void renew(struct cm_apply *apply, struct cm_snapshot *snapshot)
+{
+    struct cm_state *state = apply->state;
+    struct cm_bucket *bucket = snapshot->parent;
+    struct wire_map_snapshot fields = cm_snapshot_to_wire(snapshot);
+    uint64_t time_ms = state->time_ms;
+    fields.id = apply->index;
+    cm_snapshot_remove(state, snapshot, apply->index);
+    cm_snapshot_add(state, bucket, &fields, apply->index);
+    state->time_ms = time_ms; /* the removal stops it if this is the only lock */
+    notify(apply, bucket, snapshot, CM_SNAPSHOT_RENEWED);
+}
+
 /* Of two leaders' decisions the first counts: after a call-off, chains have accepted writes. */
 void cm_apply_snapshot_end(struct cm_apply *apply, const struct cm_item *item)
 {
     struct cm_snapshot *snapshot = cm_snapshot_by_id(apply->state, item->u.snapshot_end.id);
     if (snapshot == NULL || snapshot->state != WIRE_SNAPSHOT_HOLDING)
         return;
-    if (item->u.snapshot_end.is_cut) {
+    bool has_new_head = apply->state->features >= FEATURES_RENEWED_HOLDS &&
+                        apply->state->head_version > snapshot->id;
+    if (item->u.snapshot_end.is_cut && has_new_head) {
+        renew(apply, snapshot);
+    } else if (item->u.snapshot_end.is_cut) {
         cm_snapshot_set_ready(apply->state, snapshot, apply->index);
         notify(apply, snapshot->parent, snapshot, CM_SNAPSHOT_CREATED);
     } else {

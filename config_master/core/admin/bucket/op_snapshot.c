@@ -148,6 +148,10 @@ void cm_reply_add_snapshot(const struct cm_core *core, struct wire_message *mess
 static void check_creation(struct cm_core *core, struct cm_request *request)
 {
     const struct cm_snapshot *snapshot = cm_snapshot_by_id(core->state, request->snapshot);
+    /* A renewed hold has the id of the command that called the previous one off (R93). */
+    while (snapshot != NULL && snapshot->is_called_off && snapshot->version > snapshot->id &&
+           cm_snapshot_by_id(core->state, snapshot->version) != NULL)
+        snapshot = cm_snapshot_by_id(core->state, snapshot->version);
     if (snapshot == NULL) {
         cm_request_reply(core, request, ERR_OUTCOME_UNKNOWN, 0, 0,
                          "the snapshot was called off, or has been deleted since");
