@@ -7,6 +7,7 @@
 #include "chainnode/core/format/rows_multi.h"
 #include "chainnode/core/format/rows_sum.h"
 #include "chainnode/core/format/rows_version.h"
+#include "chainnode/core/integrity/lost_records.h"
 #include "chainnode/core/replica/group_map.h"
 #include "chainnode/core/replica/lineage.h"
 #include "chainnode/core/replica/structs.h"
@@ -14,6 +15,7 @@
 #include "chainnode/core/rescue/set_aside_intents.h"
 #include "chainnode/core/state/effects.h"
 #include "chainnode/core/state/keys.h"
+#include "chainnode/core/state/losses.h"
 #include "chainnode/core/state/record_facts.h"
 #include "chainnode/core/state/state.h"
 #include "chainnode/core/types/spaces.h"
@@ -28,13 +30,24 @@ static bool has_several_restarts(const struct cn_row *row, struct origin since)
     return row->restarts_count > 1 && row->restarts[row->restarts_count - 2].epoch > since.epoch;
 }
 
-struct cn_set_aside *cn_set_aside_begin(struct cn_core *core, const struct cn_chain *chain,
+/* The checksum does not show a declared loss (R144). A replica with a lower position may have those
+ * records, unless they were given up before the restart's position. */
+static bool has_lost_records(struct cn_core *core, struct cn_chain *chain, struct origin since)
+{
+    struct cn_key from = cn_key_chain(chain->id);
+    struct cn_key to = cn_key_chain(chain->id + 1);
+    cn_losses_load(core, chain);
+    return cn_losses_meet(chain, CN_FAMILY_OBJECTS, cn_key_slice(&from), cn_key_slice(&to), since);
+}
+
+struct cn_set_aside *cn_set_aside_begin(struct cn_core *core, struct cn_chain *chain,
                                         struct wire_restart restart)
 {
     struct cn_set_aside *aside = cn_set_aside_add(core);
     bool is_complete = chain->is_complete && !chain->is_syncing && !chain->is_log_broken &&
                        !chain->proof.is_rotten &&
-                       !has_several_restarts(&chain->row, restart.position);
+                       !has_several_restarts(&chain->row, restart.position) &&
+                       !has_lost_records(core, chain, restart.position);
     aside->copy.chain = chain->id;
     aside->copy.state = WIRE_COPY_MOVING;
     aside->copy.flags = is_complete ? 0 : WIRE_COPY_INCOMPLETE;

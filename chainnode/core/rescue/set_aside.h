@@ -13,7 +13,7 @@
 #include "chainnode/core/replica/set_aside_table.h"
 
 /* Adds the entry for a stale copy that is ahead of `restart`. */
-struct cn_set_aside *cn_set_aside_begin(struct cn_core *core, const struct cn_chain *chain,
+struct cn_set_aside *cn_set_aside_begin(struct cn_core *core, struct cn_chain *chain,
                                         struct wire_restart restart);
 /* The chain's copy was made again from an ancestor's. If it is being set aside, that starts over.
  */

@@ -1,5 +1,5 @@
 add_library(catena_chain_losses STATIC losses.c)
 target_link_libraries(catena_chain_losses PUBLIC catena_chain_fixture)
 catena_unit_test(chain_key_log_repair LIBS catena_chain_losses)
-catena_unit_test(chain_lost_ranges LIBS catena_chain_losses)
+catena_unit_test(chain_lost_ranges LIBS catena_chain_losses catena_chain_set_aside)
 catena_unit_test(chain_lost_random OPTIMIZED LIBS catena_chain_losses)

@@ -2,6 +2,7 @@
 #include "chainnode/core/format/rows_codec.h"
 #include "chainnode/core/format/rows_version.h"
 #include "chainnode/core/types/spaces.h"
+#include "tests/scenario/chain/lib/set_aside_copy.h"
 #include "tests/scenario/losses/losses.h"
 
 static void set_up(void)
@@ -266,6 +267,54 @@ START_TEST(below_level_10_a_loss_stays_with_its_replica)
 }
 END_TEST
 
+/* Node 1 stores one more object. The chain is restarted from the stale replica of `node`, and node
+ * 1 returns. */
+static uint8_t flags_of_copy_after_restart_from(uint32_t node)
+{
+    expect(world_put(world, 0, key_of(OBJECTS), "lost"), ERR_OK);
+    settle();
+    stop_node(1);
+    return_node(node);
+    settle();
+    struct world_row *row = &world->rows[0];
+    row->restarts[row->restarts_count++] = (struct wire_restart){
+        .epoch = row->epoch + 1, .position = world_view(world, node, 0).applied};
+    world_row(world, 0, &node, 1, 0);
+    return_node(1);
+    world_push_all(world);
+    settle();
+    ck_assert_int_eq(aside_listed().state, WIRE_COPY_SET_ASIDE);
+    return aside_listed().flags;
+}
+
+/* R62: `recover` skips the copies with a lower position in favor of a complete one. */
+START_TEST(a_set_aside_copy_with_an_open_loss_is_incomplete)
+{
+    lose_objects(10, 20);
+    ck_assert_uint_eq(flags_of_copy_after_restart_from(2), WIRE_COPY_INCOMPLETE);
+}
+END_TEST
+
+START_TEST(a_set_aside_copy_with_a_given_up_loss_is_incomplete)
+{
+    lose_objects(10, 20);
+    ck_assert_int_eq(give_up(), ERR_OK);
+    ck_assert_uint_eq(flags_of_copy_after_restart_from(2), WIRE_COPY_INCOMPLETE);
+}
+END_TEST
+
+START_TEST(a_loss_that_the_restarted_chain_has_given_up_too_leaves_a_copy_complete)
+{
+    lose_objects(10, 20);
+    ck_assert_int_eq(give_up(), ERR_OK);
+    join(4, "14");
+    settle();
+    stop_node(4);
+    reconfigure("1");
+    ck_assert_uint_eq(flags_of_copy_after_restart_from(4), 0);
+}
+END_TEST
+
 int main(void)
 {
     const TTest *tests[] = {
@@ -284,6 +333,9 @@ int main(void)
         a_lost_loss_record_hides_no_loss,
         a_chain_restart_gives_up_an_open_loss,
         below_level_10_a_loss_stays_with_its_replica,
+        a_set_aside_copy_with_an_open_loss_is_incomplete,
+        a_set_aside_copy_with_a_given_up_loss_is_incomplete,
+        a_loss_that_the_restarted_chain_has_given_up_too_leaves_a_copy_complete,
     };
     return fixture_run("chain_lost_ranges", tests, ARRAY_COUNT(tests), set_up);
 }
