@@ -25,6 +25,8 @@ enum {
     WIRE_COPY_NO_SPACE = 4u,   /* the work on it waits for free space */
     WIRE_COPY_UNCOUNTED = 8u,  /* objects and bytes are not known */
     WIRE_COPY_UNSPLIT = 16u,   /* objects and bytes include keys of chains that were split off */
+    /* Only in heartbeats: a stale replica is kept for a child chain that has no live replica. */
+    WIRE_COPY_AWAITS_CHILD = 32u,
 };
 
 /* One copy on a node. Numbers below BOUND_CHAINS are those of chains; the others are set aside. */
@@ -45,7 +47,7 @@ enum {
     F(U32, waiting, 0)   /* copies that are WAITING or MOVING */                                   \
     F(U32, undecided, 0) /* copies that are SET_ASIDE */                                           \
     F(U64, objects, 0)   /* in the undecided ones */                                               \
-    F(U8, flags, 0)      /* WIRE_COPY_UNREADABLE and WIRE_COPY_NO_SPACE, of any copy */
+    F(U8, flags, 0)      /* WIRE_COPY_UNREADABLE, _NO_SPACE and _AWAITS_CHILD, of any copy */
 
 enum wire_rescue_step {
     WIRE_RESCUE_COPIES,    /* list the copies from `number` on */

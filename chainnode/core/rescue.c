@@ -186,9 +186,9 @@ static void end_job(struct cn_core *core)
 static void note_blocked(struct cn_core *core, struct cn_chain *chain)
 {
     const struct cn_set_aside *aside = cn_set_aside_moving(core, chain->id);
-    bool is_stuck = cn_has_stuck_share(core, chain);
-    CN_RESCUE(core)->has_stuck_share |= is_stuck;
-    bool is_blocked = is_stuck || cn_awaits_heir(core, chain) ||
+    bool awaits_child = cn_awaits_child(core, chain);
+    CN_RESCUE(core)->awaits_child |= awaits_child;
+    bool is_blocked = awaits_child || cn_has_stuck_share(core, chain) ||
                       (aside != NULL && (aside->copy.flags & WIRE_COPY_UNREADABLE) != 0) ||
                       (core->is_full && cn_role_must_wait(core, chain, CN_ROLE_JOINER));
     if (is_blocked != chain->is_blocked)
@@ -229,7 +229,7 @@ void cn_rescue_look(struct cn_core *core)
         return;
     rescue->is_look_due = false;
     rescue->waiting = 0;
-    rescue->has_stuck_share = false;
+    rescue->awaits_child = false;
     if (rescue->job.kind == CN_JOB_NONE)
         try_discard(core);
     size_t cursor = 0;

@@ -309,7 +309,9 @@ bool cn_has_stuck_share(const struct cn_core *core, const struct cn_chain *copy)
 
 /* ---- what waits ---- */
 
-bool cn_awaits_heir(const struct cn_core *core, const struct cn_chain *copy)
+/* The copy's chain was restarted since the split, so its replicas may lack the leftovers
+ * (heirs.h), and an heir has no live replica, so it is not known yet what that one will lose. */
+static bool awaits_heir(const struct cn_core *core, const struct cn_chain *copy)
 {
     if (copy->row.restarts_count == 0)
         return false;
@@ -321,12 +323,24 @@ bool cn_awaits_heir(const struct cn_core *core, const struct cn_chain *copy)
     return false;
 }
 
+static bool is_stuck_and_down(const struct cn_core *core, const struct cn_chain *chain,
+                              const struct cn_chain *source)
+{
+    return cn_is_share_stuck(core, chain, source) && !cn_row_has_live_member(core, &chain->row);
+}
+
+bool cn_awaits_child(const struct cn_core *core, const struct cn_chain *copy)
+{
+    return awaits_heir(core, copy) ||
+           (is_unsplit_source(core, copy) && has_descendant(core, copy, is_stuck_and_down));
+}
+
 /* A map that is older than the chain's configuration may lack a restart of an heir. */
 static bool are_leftovers_needed(const struct cn_core *core, const struct cn_chain *copy)
 {
     return cn_may_have_leftovers(core, copy) &&
            (core->map_version < copy->row.version || cn_heir_to_search_for(core, copy) != NULL ||
-            cn_awaits_heir(core, copy));
+            awaits_heir(core, copy));
 }
 
 static bool is_in_job(const struct cn_core *core, const struct cn_chain *chain)

@@ -60,9 +60,9 @@ bool cn_is_share_stuck(const struct cn_core *core, const struct cn_chain *chain,
                        const struct cn_chain *source);
 bool cn_has_stuck_share(const struct cn_core *core, const struct cn_chain *copy);
 
-/* The copy's chain was restarted since the split, so its replicas may lack the leftovers
- * (heirs.h), and an heir has no live replica, so it is not known yet what that one will lose. */
-bool cn_awaits_heir(const struct cn_core *core, const struct cn_chain *copy);
+/* The copy may have the last leftovers (heirs.h) or a stuck share of a chain without a live
+ * replica. Nothing is set aside until that chain is back or restarted. */
+bool cn_awaits_child(const struct cn_core *core, const struct cn_chain *copy);
 /* The stale copy must be neither deleted nor left behind. */
 bool cn_stale_copy_is_needed(const struct cn_core *core, const struct cn_chain *chain);
 /* The row gives this node `role`, which it must not take before rescue.c has done its work. */

@@ -176,8 +176,8 @@ struct wire_set_aside cn_set_aside_summary(const struct cn_core *core)
         summary.undecided++;
         summary.objects += aside->copy.objects;
     }
-    if (CN_RESCUE(core)->has_stuck_share)
-        summary.flags |= WIRE_COPY_UNREADABLE;
+    if (CN_RESCUE(core)->awaits_child)
+        summary.flags |= WIRE_COPY_AWAITS_CHILD;
     if (core->is_full && (summary.waiting > 0 || CN_RESCUE(core)->job.kind == CN_JOB_SPLIT))
         summary.flags |= WIRE_COPY_NO_SPACE;
     return summary;

@@ -107,7 +107,7 @@ struct cn_rescue {
     bool is_look_due;     /* a row or a stale copy has changed */
     bool is_prune_due;    /* a job has set leftovers aside, so their head can delete them */
     bool has_dirty;       /* the record of some set-aside copy has to be written */
-    bool has_stuck_share; /* see cn_is_share_stuck */
+    bool awaits_child;    /* see cn_awaits_child */
     bool has_policies;    /* some bucket of the map has had a coding policy (R102) */
     uint32_t waiting;     /* stale copies that will be set aside */
 };

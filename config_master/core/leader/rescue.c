@@ -158,6 +158,11 @@ static bool is_unreadable(const struct wire_set_aside *aside)
     return (aside->flags & WIRE_COPY_UNREADABLE) != 0;
 }
 
+static bool awaits_child(const struct wire_set_aside *aside)
+{
+    return (aside->flags & WIRE_COPY_AWAITS_CHILD) != 0;
+}
+
 static void print_nodes(const struct cm_core *core, struct text *text,
                         bool (*applies)(const struct wire_set_aside *aside), const char *what)
 {
@@ -188,4 +193,8 @@ void cm_rescue_print(const struct cm_core *core, struct text *text)
         core, text, is_unreadable,
         "a copy that is being set aside is corrupt, and keeps the node out of its chain; run "
         "catena admin recover, then catena admin discard --force");
+    print_nodes(core, text, awaits_child,
+                "a stale replica has keys of a chain that was split off and has no live replica, "
+                "and cannot rejoin; start that chain's nodes, or see catena admin "
+                "chain-restart-from if they are lost");
 }

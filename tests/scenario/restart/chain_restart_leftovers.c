@@ -274,6 +274,7 @@ START_TEST(a_stale_parent_that_was_restarted_first_waits_for_the_child)
     world_row_push(world, 0, "3", 4);
     world_advance(world, PRUNE_US);
     ck_assert_uint_ne(world->nodes[4].flags[0] & WIRE_REPORT_BLOCKED, 0);
+    ck_assert_uint_eq(cn_set_aside_summary(world->nodes[4].core).flags, WIRE_COPY_AWAITS_CHILD);
     restart_from(1, 3);
     world_advance(world, PRUNE_US);
     ck_assert(world->rows[0].is_synced);

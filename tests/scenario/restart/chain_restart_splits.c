@@ -1,5 +1,6 @@
 /* A replica that missed a split is repaired while the child chain is under-replicated (R62). */
 #include "chainnode/core/format/rows_codec.h"
+#include "chainnode/core/replica/set_aside_table.h"
 #include "tests/scenario/chain/lib/set_aside_copy.h"
 #include "tests/scenario/restart/restarts.h"
 
@@ -283,6 +284,7 @@ static unsigned return_with_hidden_keys(enum err err)
     ck_assert_uint_eq(aside_listed().flags, WIRE_COPY_UNREADABLE | WIRE_COPY_INCOMPLETE);
     ck_assert_uint_eq(aside_listed().objects, count - 1);
     ck_assert(world_view(world, 1, 0).is_blocked);
+    ck_assert_uint_eq(cn_set_aside_summary(world->nodes[1].core).flags, WIRE_COPY_UNREADABLE);
     ck_assert(!world->rows[0].is_synced);
     return count;
 }
@@ -342,11 +344,13 @@ START_TEST(hidden_keys_do_not_block_the_parent_once_the_child_is_back)
     world_row_push(world, 1, "1", 0);
     world_advance(world, SETTLE_US);
     ck_assert(world_view(world, 3, 0).is_blocked);
+    ck_assert_uint_eq(cn_set_aside_summary(world->nodes[3].core).flags, WIRE_COPY_AWAITS_CHILD);
     world_restart(world, 1);
     world_row_push(world, 1, "1", 0);
     world_row_push(world, 0, "1", 3);
     world_advance(world, SETTLE_US);
     ck_assert(!world_view(world, 3, 0).is_blocked);
+    ck_assert_uint_eq(cn_set_aside_summary(world->nodes[3].core).flags, 0);
     ck_assert_int_eq(world_view(world, 3, 0).role, CN_ROLE_JOINER);
 }
 END_TEST

@@ -1,6 +1,7 @@
 /* What the masters remember of chain-restart-from (R62). */
 #include "base/contract.h"
 #include "base/features.h"
+#include "config_master/core/leader/rescue.h"
 #include "config_master/core/state/restarts.h"
 #include "tests/unit/base/suite.h"
 #include "tests/unit/config_master/core/world.h"
@@ -254,6 +255,22 @@ START_TEST(a_node_that_cannot_set_its_copy_aside_makes_way_for_another_joiner)
 }
 END_TEST
 
+START_TEST(status_says_that_a_stale_replica_waits_for_a_child_chain)
+{
+    struct text text;
+    text_init(&text);
+    world_init(&world);
+    world_start(&world, 5, 1);
+    world_node(&world, 4)->is_blocked[0] = world_node(&world, 4)->awaits_child = true;
+    world_run(&world, 3000000);
+    cm_rescue_print(world.core, &text);
+    ck_assert_ptr_nonnull(strstr(text_cstr(&text), "node 4: a stale replica has keys of a chain"));
+    ck_assert_ptr_null(strstr(text_cstr(&text), "admin recover"));
+    text_release(&text);
+    world_release(&world);
+}
+END_TEST
+
 enum { OPEN_LOSS = WIRE_REPORT_CORRUPT | WIRE_REPORT_LOST | WIRE_REPORT_SEEKS };
 
 /* The head of a chain of three nodes lacks records, and the tail has come back. Returns the tail.
@@ -399,6 +416,7 @@ SUITE_MAIN("cm_rescue", a_restart_that_cursors_cannot_show_ends_all_feeds_before
            a_joiner_makes_way_for_the_declaration_of_a_loss,
            a_stale_replica_waits_until_a_restarted_head_has_said_what_it_lacks,
            a_node_that_cannot_set_its_copy_aside_makes_way_for_another_joiner,
+           status_says_that_a_stale_replica_waits_for_a_child_chain,
            later_rows_a_snapshot_and_a_new_leader_keep_the_position_of_the_restart,
            a_lost_history_is_discarded_by_a_record_that_names_its_restart,
            a_restart_waits_until_the_node_has_reported_its_position,

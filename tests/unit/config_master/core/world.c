@@ -536,7 +536,7 @@ void world_beat(struct world *world, struct world_node *node)
             flags |= WIRE_REPORT_HALTED;
         if (node->is_blocked[i]) {
             flags |= WIRE_REPORT_BLOCKED;
-            set_aside.flags = WIRE_COPY_UNREADABLE;
+            set_aside.flags = node->awaits_child ? WIRE_COPY_AWAITS_CHILD : WIRE_COPY_UNREADABLE;
         }
         if (node->is_damaged[i])
             flags |= WIRE_REPORT_DAMAGED;

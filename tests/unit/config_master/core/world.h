@@ -52,6 +52,7 @@ struct world_node {
     bool is_damaged[WORLD_CHAINS]; /* it cannot read a row that it has to copy */
     uint32_t losses[WORLD_CHAINS]; /* its WIRE_REPORT_* about lost chunks and records */
     bool is_blocked[WORLD_CHAINS]; /* its stale copy cannot be set aside (R62) */
+    bool awaits_child;             /* and the reason is not corruption */
     bool is_rotten[WORLD_CHAINS];  /* it has found damage in its rows (R39) */
     bool proves;                   /* in each epoch, that its other rows are whole */
     uint64_t proven[WORLD_CHAINS]; /* or: in this epoch only */
