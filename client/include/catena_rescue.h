@@ -16,7 +16,7 @@ enum catena_copy_state {
     CATENA_COPY_WAITING,    /* newer than a restart; set aside once the chain has a live replica */
     CATENA_COPY_MOVING,     /* being set aside */
     CATENA_COPY_SET_ASIDE,  /* neither recovered nor discarded */
-    CATENA_COPY_RECOVERED,  /* kept until it is discarded */
+    CATENA_COPY_RECOVERED,  /* until it is discarded, or any chain is restarted */
     CATENA_COPY_DISCARDING, /* being deleted */
 };
 
@@ -61,6 +61,9 @@ struct catena_lost_object {
     bool is_marker;
     bool is_locked;
     const char *error; /* NULL: it was recovered, or would be */
+    /* A hash of its bucket, key, value and metadata. A dry run does not know what a recovery from
+     * another copy would have written; this finds the objects that both have. */
+    uint64_t fingerprint;
 };
 struct catena_recover_options {
     size_t struct_size;
@@ -88,7 +91,8 @@ struct catena_recovery {
  * is created if need be, with metadata, parts, retention and legal hold. NAME itself is only read.
  * What is there already is not written again, so an interrupted call is simply repeated. If nothing
  * failed the copy becomes RECOVERED; otherwise the result is CATENA_CORRUPT. *ret_recovery is set
- * in any case. CATENA_BUCKET_EXISTS: a bucket of that name is in other use. */
+ * in any case. CATENA_BUCKET_EXISTS: a bucket of that name is in other use. CATENA_BUSY: a chain
+ * was restarted during the call; repeat it. */
 CATENA_API enum catena_status catena_admin_recover(struct catena_client *client,
                                                    const struct catena_copy *copy,
                                                    const struct catena_recover_options *options,

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/hash.h"
 #include "client/io/protection.h"
 #include "client/io/rescue/rescue_bucket.h"
 #include "client/io/status.h"
@@ -231,6 +232,14 @@ static enum catena_status recover(struct walk *walk, const struct rescue_value *
     return write_object(walk, value, id, has);
 }
 
+static uint64_t fingerprint_of(const struct wire_lost_object *object)
+{
+    const uint64_t numbers[] = {object->bucket, object->version_kind & WIRE_VERSION_MARKER,
+                                object->size, object->checksum};
+    uint64_t hash = hash_bytes(slice_of(numbers, sizeof numbers), 0);
+    return hash_bytes(object->meta, hash_bytes(object->key, hash));
+}
+
 /* A corrupt object is counted and passed: another copy may have it. Other errors end the walk. */
 static enum catena_status take_object(struct walk *walk, const struct wire_message *reply)
 {
@@ -272,6 +281,7 @@ static enum catena_status take_object(struct walk *walk, const struct wire_messa
         .is_marker = (object->version_kind & WIRE_VERSION_MARKER) != 0,
         .is_locked = has_lock,
         .error = has_failed ? catena_error_text() : NULL,
+        .fingerprint = fingerprint_of(object),
     };
     if (walk->options.on_object != NULL && !walk->options.on_object(walk->options.context, &told))
         return fail_text(CATENA_CANCELLED, "the recovery was stopped; run it again to continue");
@@ -400,10 +410,12 @@ enum catena_status catena_admin_discard(struct catena_client *client,
                            "recovered; run catena admin recover first",
                            (unsigned long long)walk.locked_missing);
     if (status == CATENA_OK && !is_forced && copy->state != CATENA_COPY_RECOVERED)
-        status = fail_text(CATENA_PROTECTED,
-                           "%s; run catena admin recover first. To give up what that cannot "
-                           "recover, discard the copy with --force",
-                           copy->is_unreadable ? "some records of the copy cannot be read"
-                                               : "the copy was not recovered completely");
+        status = fail_text(
+            CATENA_PROTECTED,
+            "%s; run catena admin recover first. To give up what that cannot "
+            "recover, discard the copy with --force",
+            copy->is_unreadable
+                ? "some records of the copy cannot be read"
+                : "the copy was not recovered completely, or a chain was restarted since");
     return walk_end(&walk, status, WIRE_RESCUE_DISCARD, true);
 }

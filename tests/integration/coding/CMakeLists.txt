@@ -7,7 +7,7 @@ foreach(case refusals thresholds reshape full_holder no_room space wait locate)
   integration_script(coding_${case} policy.sh 600 long ${bin} ${case})
 endforeach()
 foreach(case grow_drain maintenance after_restart whole_host split planned_stop restore rescue rescue_reshaped
-             rescue_older)
+             rescue_older rescue_dry_run)
   integration_script(coding_${case} operations.sh 600 long ${bin} ${case})
 endforeach()
 foreach(case lost_file rolled_back)

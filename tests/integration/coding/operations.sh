@@ -289,4 +289,33 @@ case_rescue_older() {
     must admin discard all --yes
 }
 
+# Only a superseded copy has the object that was deleted, and several copies have the others.
+case_rescue_dry_run() {
+    local source superseded name
+    new_cluster 5 1
+    must admin set rebalance off
+    must admin set replace-after 1
+    for name in deleted kept; do write "$name" 300001; done
+    code 2+1
+    replace_replica
+    source=$stale
+    switch_off
+    replace_replica
+    superseded=$stale
+    must admin set replace-after 300
+    remove "$work/in/deleted-1"
+    write missed 100
+    stale=$source
+    restart_from_stale
+    nodes_up "$superseded"
+    eventually "four copies are set aside" sh -c "'$catena' admin set-aside --json |
+        jq -e '[.copies[] | select(.state == \"set-aside\")] | length == 4'"
+    must admin recover --timeout 2 --json --dry-run
+    jq 'del(.result)' "$work/stdout" >"$work/planned"
+    must admin recover --timeout 2 --json
+    jq -e '[.objects[].key] | sort == ["deleted-1", "kept-1", "missed-1"]' "$work/stdout" ||
+        complain "recovered: $(cat "$work/stdout")"
+    jq 'del(.result)' "$work/stdout" | diff "$work/planned" - || complain "the dry run differs"
+}
+
 run_case "$2"

@@ -4,6 +4,8 @@
 #include <inttypes.h>
 #include <poll.h>
 
+#include "base/buf.h"
+#include "base/map.h"
 #include "tools/catena/admin/copies_view.h"
 #include "tools/catena/admin/lost_fragments.h"
 #include "tools/catena/common/name.h"
@@ -140,11 +142,52 @@ struct recovery {
     bool has_unreadable; /* a copy with records that cannot be read was walked */
     struct catena_recovery total;
     struct json json;
+    const struct catena_copy *copy; /* that is being walked */
+    struct map planned;             /* in a dry run: fingerprint -> struct planned */
 };
+
+/* The equal versions of one key. */
+struct planned {
+    const struct catena_copy *copy; /* the last one that had any */
+    uint64_t in_copy;               /* how many that copy has shown so far */
+    uint64_t listed;
+};
+
+/* A real run would find the object among those that it has written from an earlier copy. */
+static bool is_planned_already(struct recovery *recovery, const struct catena_lost_object *object)
+{
+    struct planned *planned = map_get(&recovery->planned, object->fingerprint);
+    if (planned == NULL) {
+        planned = mem_calloc(1, sizeof *planned);
+        (void)map_put(&recovery->planned, object->fingerprint, planned);
+    }
+    planned->in_copy = planned->copy == recovery->copy ? planned->in_copy + 1 : 1;
+    planned->copy = recovery->copy;
+    if (planned->in_copy <= planned->listed)
+        return true;
+    planned->listed++;
+    return false;
+}
+
+static void release_planned(struct map *planned)
+{
+    size_t cursor = 0;
+    for (void *item; (item = map_next(planned, &cursor, NULL)) != NULL;)
+        mem_free(item);
+    map_release(planned);
+}
 
 static bool tell_object(void *context, const struct catena_lost_object *object)
 {
     struct recovery *recovery = context;
+    if (object->error == NULL && recovery->is_dry_run && is_planned_already(recovery, object)) {
+        recovery->total.skipped++;
+        return !interrupt_seen();
+    }
+    if (object->error == NULL) {
+        recovery->total.recovered++;
+        recovery->total.bytes += object->size;
+    }
     if (recovery->cli->is_json) {
         struct json *json = &recovery->json;
         json_object(json, NULL);
@@ -201,11 +244,8 @@ static enum cli_exit recover_copy(struct recovery *recovery, const struct catena
     options.is_superseded = copy->state != CATENA_COPY_RECOVERED && is_superseded(copies, copy);
     options.on_object = tell_object;
     options.context = recovery;
-    if (options.is_superseded && options.is_dry_run)
-        return CLI_OK; /* its locked versions were listed with the newer copy */
+    recovery->copy = copy;
     enum catena_status status = catena_admin_recover(cli->client, copy, &options, &result);
-    recovery->total.recovered += result.recovered;
-    recovery->total.bytes += result.bytes;
     recovery->total.skipped += result.skipped;
     recovery->total.failed += result.failed;
     recovery->has_unreadable = recovery->has_unreadable || copy->is_unreadable;
@@ -268,6 +308,7 @@ enum cli_exit admin_recover_run(struct cli *cli)
         return cli_error(cli, CLI_NOT_FOUND, "admin recover: %s", no_match);
     }
     interrupt_catch();
+    map_init(&recovery.planned);
     if (cli->is_json) {
         json_begin(&recovery.json, stdout);
         json_text(&recovery.json, "operation", "recover");
@@ -287,6 +328,7 @@ enum cli_exit admin_recover_run(struct cli *cli)
         cli_note(cli, "a copy with unreadable records keeps its node out of the chain. When all "
                       "that can be read is recovered, give up the rest: catena admin discard "
                       "CHAIN --yes --force");
+    release_planned(&recovery.planned);
     catena_copies_release(&copies);
     return exit;
 }
