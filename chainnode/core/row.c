@@ -7,6 +7,7 @@
 #include "chainnode/core/replica/lease.h"
 #include "chainnode/core/replica/snapshot_catalog.h"
 #include "chainnode/core/replica/stored_map.h"
+#include "chainnode/core/rescue/recv_rescue.h"
 #include "chainnode/core/split/twin.h"
 #include "chainnode/core/state/effects.h"
 #include "chainnode/core/state/keys.h"
@@ -84,7 +85,10 @@ static void install_row(struct cn_core *core, const struct wire_row *row)
     chain->was_member = false;
     for (uint32_t i = 0; i < chain->row.members_count; i++)
         chain->was_member = chain->was_member || chain->row.members[i].node == core->options.node;
-    row_from_wire(row, &chain->row);
+    struct cn_row next;
+    row_from_wire(row, &next);
+    cn_recovered_check_row(core, chain, &next);
+    chain->row = next;
     cn_stored_map_row(core, chain);
     chain->row_token = core->next_token + 1; /* the next batch takes it along */
     if (chain->is_half)

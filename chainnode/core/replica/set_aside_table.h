@@ -13,6 +13,8 @@ struct cn_set_aside {
     uint32_t splits;       /* of its chain when it was set aside */
     bool is_dirty;         /* an operator's order has changed it */
     bool is_undeletable;   /* discarded, but some of its records can be neither read nor deleted */
+    bool is_walked;        /* an operator has begun to list its objects */
+    bool is_walk_outdated; /* a chain was restarted after the last such listing began */
     struct {               /* an operator's DISCARD that waits for the masters' order (R147) */
         uint64_t conn;
         uint64_t request;

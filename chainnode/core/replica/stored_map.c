@@ -340,6 +340,25 @@ static uint64_t read_term_id(const struct kv *kv, uint64_t version)
     return id;
 }
 
+static bool is_row(struct slice value)
+{
+    const uint8_t *in = value.data;
+    return value.length >= ROW_HEAD && in[26] <= BOUND_CHAIN_MEMBERS && in[28] <= BOUND_RESTARTS &&
+           value.length == ROW_HEAD + (in[26] + 1u) * MEMBER_BYTES + (size_t)in[28] * RESTART_BYTES;
+}
+
+bool cn_stored_map_restart(const struct cn_core *core, uint32_t chain, uint64_t *ret_epoch)
+{
+    struct cn_key key = key_u32('c', chain);
+    struct buf *row = NULL;
+    bool is_read = kv_get(&core->kv, CN_FAMILY_META, cn_key_slice(&key), &row) == ERR_OK &&
+                   row != NULL && is_row(buf_slice(row));
+    *ret_epoch =
+        is_read && row->data[28] > 0 ? bytes_get_u64(row->data + row->length - RESTART_BYTES) : 0;
+    buf_unref(row);
+    return is_read;
+}
+
 enum err cn_stored_map_load(struct cn_core *core)
 {
     struct buf *row = read_summary(&core->kv);
@@ -435,8 +454,7 @@ static bool add_row(struct page *page, uint32_t chain, struct slice value)
 {
     struct wire_config *config = &page->message.u.config;
     const uint8_t *in = value.data;
-    if (value.length < ROW_HEAD || in[26] > BOUND_CHAIN_MEMBERS || in[28] > BOUND_RESTARTS ||
-        value.length != ROW_HEAD + (in[26] + 1u) * MEMBER_BYTES + (size_t)in[28] * RESTART_BYTES)
+    if (!is_row(value))
         return false;
     struct wire_member *members = page->members[config->rows_count];
     struct wire_restart *restarts = page->restarts[config->rows_count];

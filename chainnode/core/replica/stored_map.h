@@ -31,6 +31,9 @@ void cn_stored_map_end(struct cn_core *core, const struct wire_config *config);
 /* Stores the level and the summary of the reply, if they have changed. */
 void cn_stored_map_summary(struct cn_core *core, const struct wire_beat_reply *reply);
 
+/* The epoch of the newest restart in the chain's stored row, or 0. False: no row can be read. */
+bool cn_stored_map_restart(const struct cn_core *core, uint32_t chain, uint64_t *ret_epoch);
+
 /* When it has to be written if no other batch takes it along; UINT64_MAX: it need not. */
 uint64_t cn_stored_map_due_us(const struct cn_core *core);
 /* The batch with this version is stored. */

@@ -15,6 +15,7 @@
 #include "chainnode/core/replica/orders.h"
 #include "chainnode/core/replica/refuse.h"
 #include "chainnode/core/replica/set_aside_table.h"
+#include "chainnode/core/replica/stored_map.h"
 #include "chainnode/core/replica/structs.h"
 #include "chainnode/core/rescue/leftovers.h"
 #include "chainnode/core/rescue/rescue_steps.h"
@@ -23,6 +24,7 @@
 #include "chainnode/core/state/map.h"
 #include "chainnode/core/state/state.h"
 #include "chainnode/core/types/spaces.h"
+#include "placement/placement.h"
 #include "wire/version_id.h"
 
 enum { COUNT_KEY_BYTES = 14, DISCARD_WAIT_US = 10000000 };
@@ -236,6 +238,10 @@ static void read_next(struct cn_core *core, const struct cn_event *event,
         refuse(core, event, ERR_INVALID, "the key is not UTF-8");
         return;
     }
+    if (ask->bucket == 0) {
+        aside->is_walked = true;
+        aside->is_walk_outdated = false;
+    }
     struct id128 made = {ask->made.epoch, ask->made.lsn};
     struct cn_key from = cn_key_part(ask->number, ask->bucket, ask->key, made, 0);
     struct found found = {0};
@@ -370,6 +376,48 @@ void cn_discards_ordered(struct cn_core *core)
     }
 }
 
+/* After a start, the node knows the chain's former row only from its disk. A chain that is new to
+ * the node may have inherited its restarts, which then count with the row of its ancestor. */
+static bool has_new_restart(const struct cn_core *core, const struct cn_chain *chain,
+                            const struct cn_row *row)
+{
+    if (row->restarts_count == 0)
+        return false;
+    const struct wire_restart *newest = &row->restarts[row->restarts_count - 1];
+    uint64_t known = cn_restart_epoch(chain);
+    if (chain->row.epoch != 0 || cn_stored_map_restart(core, chain->id, &known))
+        return newest->epoch != known;
+    uint32_t founded = cn_chains_founded(core);
+    for (uint32_t splits = row->splits; founded != 0 && splits-- > 0;) {
+        const struct cn_chain *ancestor =
+            cn_chain_get(core, pl_split_ancestor(founded, chain->id, splits));
+        if (ancestor != NULL && cn_row_has_restart(&ancestor->row, newest))
+            return false;
+    }
+    return true;
+}
+
+/* The state is stored in one batch with the row, so no crash leaves the row without it. */
+void cn_recovered_check_row(struct cn_core *core, const struct cn_chain *chain,
+                            const struct cn_row *row)
+{
+    struct map *copies = &CN_RESCUE(core)->set_aside;
+    if (copies->count == 0 || !has_new_restart(core, chain, row))
+        return;
+    size_t cursor = 0;
+    for (struct cn_set_aside *aside; (aside = map_next(copies, &cursor, NULL)) != NULL;) {
+        aside->is_walk_outdated = aside->is_walked;
+        if (aside->copy.state != WIRE_COPY_RECOVERED)
+            continue;
+        if (aside->discard.until_us != 0)
+            end_discard(core, aside, "a chain was restarted, so the copy must be recovered again");
+        aside->copy.state = WIRE_COPY_SET_ASIDE;
+        cn_set_aside_put(aside, cn_stored_map_batch(core));
+        core->is_map_wanted = true;
+        core->is_beat_wanted = true;
+    }
+}
+
 static void take_order(struct cn_core *core, const struct cn_event *event,
                        struct cn_set_aside *aside)
 {
@@ -377,6 +425,8 @@ static void take_order(struct cn_core *core, const struct cn_event *event,
     bool is_unreadable = (aside->copy.flags & WIRE_COPY_UNREADABLE) != 0;
     if (ask->step == WIRE_RESCUE_RECOVERED && is_unreadable)
         refuse(core, event, ERR_CORRUPT, "some records of the copy cannot be read");
+    else if (ask->step == WIRE_RESCUE_RECOVERED && aside->is_walk_outdated)
+        refuse(core, event, ERR_BUSY, "a chain was restarted during the recovery; run it again");
     else if (ask->step == WIRE_RESCUE_RECOVERED)
         set_state(core, event->conn, ask->request, aside, WIRE_COPY_RECOVERED);
     else if (is_unreadable && has_object_lock(core))

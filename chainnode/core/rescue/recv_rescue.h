@@ -5,6 +5,10 @@
 #include "chainnode/core/types/cn_internal.h"
 
 void cn_recv_rescue(struct cn_core *core, const struct cn_event *event);
+/* Before the row replaces the chain's. A new restart of any chain may have lost what an operator
+ * has recovered, or has found in the chain, so no copy counts as recovered any more. */
+void cn_recovered_check_row(struct cn_core *core, const struct cn_chain *chain,
+                            const struct cn_row *row);
 /* Names the copies that an operator has given up, and refuses a DISCARD that has waited too long.
  */
 void cn_discards_report(struct cn_core *core, struct wire_heartbeat *beat);

@@ -1,0 +1,124 @@
+/* A copy counts as recovered only until the next restart of any chain (R62). */
+#include "chainnode/core/replica/set_aside_table.h"
+#include "tests/scenario/chain/lib/set_aside_copy.h"
+#include "tests/scenario/restart/restarts.h"
+
+static uint64_t order(enum wire_rescue_step step)
+{
+    return aside_ask(aside_order(aside_listed(), step));
+}
+
+static void recover(void)
+{
+    (void)expect_reply(order(WIRE_RESCUE_NEXT), WIRE_RESCUED);
+    (void)expect_reply(order(WIRE_RESCUE_RECOVERED), WIRE_RESCUED);
+    world_advance(world, SETTLE_US);
+}
+
+static void set_up(void)
+{
+    aside_lose_objects();
+    (void)aside_return();
+    recover();
+}
+
+static void start_node_1(void)
+{
+    world_restart(world, 1);
+    world_push_all(world);
+    world_advance(world, SETTLE_US);
+}
+
+/* The same before and after a crash of the node. A second restart also makes it set aside its one
+ * other object, in another copy. */
+static void assert_state(enum wire_copy_state state)
+{
+    for (unsigned i = 0; i < 2; i++) {
+        ck_assert_int_eq(aside_listed().state, state);
+        bool is_reported = cn_set_aside_summary(world->nodes[1].core).objects >= ASIDE_OBJECTS;
+        ck_assert(is_reported == (state == WIRE_COPY_SET_ASIDE));
+        world_crash(world, 1, SIZE_MAX);
+        start_node_1();
+    }
+}
+
+static void split(void)
+{
+    ck_assert(world_split_now(world));
+    world_push_all(world);
+    world_advance(world, SETTLE_US);
+}
+
+START_TEST(a_restart_of_its_chain_makes_a_copy_undecided_until_it_is_recovered_again)
+{
+    restart_from(0, 3);
+    assert_state(WIRE_COPY_SET_ASIDE);
+    recover();
+    assert_state(WIRE_COPY_RECOVERED);
+}
+END_TEST
+
+START_TEST(a_restart_counts_although_the_node_was_down)
+{
+    world_crash(world, 1, SIZE_MAX);
+    restart_from(0, 3);
+    start_node_1();
+    assert_state(WIRE_COPY_SET_ASIDE);
+}
+END_TEST
+
+START_TEST(a_restart_of_another_chain_counts_but_a_split_does_not)
+{
+    split();
+    assert_state(WIRE_COPY_RECOVERED);
+    restart_from(1, 3);
+    assert_state(WIRE_COPY_SET_ASIDE);
+}
+END_TEST
+
+START_TEST(a_restart_of_a_chain_that_the_node_has_never_seen_counts)
+{
+    world_crash(world, 1, SIZE_MAX);
+    split();
+    restart_from(1, 3);
+    start_node_1();
+    assert_state(WIRE_COPY_SET_ASIDE);
+}
+END_TEST
+
+START_TEST(a_recovery_that_began_before_a_restart_does_not_count)
+{
+    (void)expect_reply(order(WIRE_RESCUE_NEXT), WIRE_RESCUED);
+    restart_from(0, 3);
+    assert_refused(world, order(WIRE_RESCUE_RECOVERED), ERR_BUSY);
+    ck_assert_int_eq(aside_listed().state, WIRE_COPY_SET_ASIDE);
+    recover();
+    assert_state(WIRE_COPY_RECOVERED);
+}
+END_TEST
+
+START_TEST(a_discard_ends_when_the_node_learns_of_a_restart)
+{
+    struct wire_rescue discard = aside_order(aside_listed(), WIRE_RESCUE_DISCARD);
+    discard.request = ++world->next_request;
+    order_restart(0, 3);
+    world_client(world, 1, 1, &(struct wire_message){.type = WIRE_RESCUE, .u.rescue = discard});
+    world_push_all(world);
+    world_advance(world, SETTLE_US);
+    assert_refused(world, discard.request, ERR_BUSY);
+    assert_state(WIRE_COPY_SET_ASIDE);
+}
+END_TEST
+
+int main(void)
+{
+    const TTest *tests[] = {
+        a_restart_of_its_chain_makes_a_copy_undecided_until_it_is_recovered_again,
+        a_restart_counts_although_the_node_was_down,
+        a_restart_of_another_chain_counts_but_a_split_does_not,
+        a_restart_of_a_chain_that_the_node_has_never_seen_counts,
+        a_recovery_that_began_before_a_restart_does_not_count,
+        a_discard_ends_when_the_node_learns_of_a_restart,
+    };
+    return fixture_run("chain_restart_recovered", tests, ARRAY_COUNT(tests), set_up);
+}
