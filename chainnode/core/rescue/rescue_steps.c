@@ -213,8 +213,9 @@ static bool has_chunk(struct cn_core *core, const struct cn_key *key)
 }
 
 /* A set-aside job finds chunks missing that it moved before a crash. Recovery notices those that
- * are really gone, and a resync replaces the corrupt ones. A split leaves a placeholder for a chunk
- * that it cannot read, and the repair fetches that from other nodes (R59). */
+ * are really gone. A split leaves a placeholder for a chunk that it cannot read, and the repair
+ * fetches that from other nodes (R59). But an unreadable chunk may be the last copy, and may become
+ * readable again, so it counts like an unreadable record. */
 static void take_chunk(struct cn_core *core, struct id128 upload, uint32_t index,
                        struct kv_batch *batch)
 {
@@ -226,6 +227,10 @@ static void take_chunk(struct cn_core *core, struct id128 upload, uint32_t index
     if (job->is_merging && chunk == NULL && (err == ERR_OK || has_chunk(core, &to))) {
         note_error(core, err); /* the source has purged the chunks of objects that it has deleted */
         return;
+    }
+    if (err == ERR_CORRUPT && !has_chunk(core, &to)) {
+        job->has_hidden |= job->kind == CN_JOB_SPLIT;
+        job->is_incomplete |= job->kind == CN_JOB_SET_ASIDE;
     }
     if (err == ERR_CORRUPT && job->kind == CN_JOB_SPLIT && cn_repair_is_on(core))
         chunk = buf_copy(cn_chunk_placeholder());

@@ -124,6 +124,50 @@ START_TEST(a_disk_that_fails_while_a_copy_is_set_aside_halts_the_node_and_loses_
 }
 END_TEST
 
+/* Returns the chunk's record, for the test to make it readable again. */
+static struct buf *return_with_unreadable_chunk(struct cn_key key)
+{
+    struct buf *record;
+    world->are_disks_broken = true;
+    world_restart(world, 1);
+    ck_assert_int_eq(kv_get(&world->nodes[1].kv, CN_FAMILY_CHUNKS, cn_key_slice(&key), &record),
+                     ERR_OK);
+    ck_assert(kv_memory_damage(world->nodes[1].store, CN_FAMILY_CHUNKS, cn_key_slice(&key)));
+    world_advance(world, SETTLE_US);
+    ck_assert_uint_eq(aside_listed().flags & WIRE_COPY_UNREADABLE, WIRE_COPY_UNREADABLE);
+    ck_assert(world_view(world, 1, 0).is_blocked);
+    return record;
+}
+
+START_TEST(an_unreadable_chunk_is_set_aside_when_it_can_be_read_again)
+{
+    struct cn_key key = cn_key_chunk(0, (struct id128){0, ASIDE_UPLOAD}, 0);
+    struct buf *record = return_with_unreadable_chunk(key);
+    world_crash(world, 1, SIZE_MAX);
+    struct kv_batch *batch = kv_batch_new();
+    kv_batch_put(batch, CN_FAMILY_CHUNKS, cn_key_slice(&key), buf_slice(record), NULL);
+    ck_assert_int_eq(kv_memory_apply(world->nodes[1].store, batch), ERR_OK);
+    kv_batch_free(batch);
+    buf_unref(record);
+    struct wire_rescue chunk = aside_order(aside_return(), WIRE_RESCUE_CHUNK);
+    chunk.upload = (struct id128){0, ASIDE_UPLOAD};
+    ck_assert(slice_equal(buf_slice(expect_reply(aside_ask(chunk), WIRE_RESCUED)->payload),
+                          slice_of_text("chunk")));
+    ck_assert(!world_view(world, 1, 0).is_blocked);
+}
+END_TEST
+
+START_TEST(an_operator_can_give_up_a_chunk_that_stays_unreadable)
+{
+    buf_unref(return_with_unreadable_chunk(cn_key_chunk(0, (struct id128){0, ASIDE_UPLOAD}, 0)));
+    (void)expect_reply(aside_ask(aside_order(aside_listed(), WIRE_RESCUE_DISCARD)), WIRE_RESCUED);
+    world_advance(world, SETTLE_US);
+    world_row_push(world, 0, "2", 1);
+    world_advance(world, SETTLE_US);
+    ck_assert(world->rows[0].is_synced);
+}
+END_TEST
+
 static void return_with_hidden_records(void)
 {
     struct cn_key key = cn_key_object(0, WORLD_BUCKET, slice_of_text("lost-b"));
@@ -224,6 +268,8 @@ int main(void)
         a_chunk_that_is_missing_unreadable_or_too_short_is_refused,
         a_read_error_fails_the_listing_and_does_not_shorten_it,
         a_disk_that_fails_while_a_copy_is_set_aside_halts_the_node_and_loses_nothing,
+        an_unreadable_chunk_is_set_aside_when_it_can_be_read_again,
+        an_operator_can_give_up_a_chunk_that_stays_unreadable,
         records_that_the_store_hides_are_set_aside_when_they_can_be_read_again,
         an_operator_can_give_up_records_that_stay_hidden,
         a_copy_with_a_record_that_cannot_be_decoded_is_never_recovered,

@@ -209,14 +209,19 @@ START_TEST(a_prepared_child_keeps_the_records_that_a_scan_of_its_parent_skips)
 }
 END_TEST
 
-START_TEST(a_prepared_child_keeps_a_chunk_that_is_corrupt_in_its_parent)
+static void put_chunks(struct id128 upload)
 {
-    const struct id128 upload = {0, 77};
     for (unsigned i = 0; i < KEYS; i++) {
         world_stage(world, 0, name_of(i), upload.low + i, 0, "chunk");
         world_run(world);
         expect(world_publish(world, 0, name_of(i), upload.low + i, 1, 5, 5), ERR_OK);
     }
+}
+
+START_TEST(a_prepared_child_keeps_a_chunk_that_is_corrupt_in_its_parent)
+{
+    const struct id128 upload = {0, 77};
+    put_chunks(upload);
     miss_prepared_split();
     world->are_disks_broken = true;
     for (unsigned i = 0; i < KEYS; i++) {
@@ -325,6 +330,42 @@ START_TEST(lost_keys_in_a_corrupt_block_of_the_parent_are_set_aside_when_they_re
 }
 END_TEST
 
+START_TEST(a_lost_chunk_that_is_unreadable_in_the_parent_is_set_aside_when_it_returns)
+{
+    struct id128 upload = {0, 77};
+    put_chunks(upload);
+    world_advance(world, SETTLE_US);
+    restart_child_without_its_keys();
+    for (unsigned i = 0; world_chain_of(world, name_of(i)) != 1; i++)
+        upload.low++;
+    struct cn_key key = cn_key_chunk(0, upload, 0);
+    struct kv_memory *store = world->nodes[1].store;
+    struct buf *record;
+    world->are_disks_broken = true;
+    world_restart(world, 1);
+    ck_assert_int_eq(kv_get(&world->nodes[1].kv, CN_FAMILY_CHUNKS, cn_key_slice(&key), &record),
+                     ERR_OK);
+    ck_assert(kv_memory_damage(store, CN_FAMILY_CHUNKS, cn_key_slice(&key)));
+    world_push_all(world);
+    world_advance(world, PRUNE_US);
+    ck_assert(!world->rows[0].is_synced);
+    ck_assert_uint_eq(aside_listed().flags, WIRE_COPY_UNREADABLE | WIRE_COPY_INCOMPLETE);
+
+    world_crash(world, 1, SIZE_MAX);
+    struct kv_batch *batch = kv_batch_new();
+    kv_batch_put(batch, CN_FAMILY_CHUNKS, cn_key_slice(&key), buf_slice(record), NULL);
+    ck_assert_int_eq(kv_memory_apply(store, batch), ERR_OK);
+    kv_batch_free(batch);
+    buf_unref(record);
+    world_restart(world, 1);
+    assert_joins_parent();
+    struct wire_rescue chunk = aside_order(aside_listed(), WIRE_RESCUE_CHUNK);
+    chunk.upload = upload;
+    ck_assert(slice_equal(buf_slice(expect_reply(aside_ask(chunk), WIRE_RESCUED)->payload),
+                          slice_of_text("chunk")));
+}
+END_TEST
+
 START_TEST(an_operator_can_give_up_lost_keys_that_the_parent_hides)
 {
     restart_child_without_its_keys();
@@ -371,6 +412,7 @@ int main(void)
         a_restart_copies_the_keys_that_the_parent_hid_while_the_child_was_down,
         lost_keys_that_a_scan_of_the_parent_skips_are_set_aside_when_they_return,
         lost_keys_in_a_corrupt_block_of_the_parent_are_set_aside_when_they_return,
+        a_lost_chunk_that_is_unreadable_in_the_parent_is_set_aside_when_it_returns,
         an_operator_can_give_up_lost_keys_that_the_parent_hides,
         hidden_keys_do_not_block_the_parent_once_the_child_is_back,
     };
