@@ -134,7 +134,7 @@ static void try_set_aside(struct cn_core *core, struct cn_chain *chain)
 }
 
 /* This job comes last, because it skips what the heir's own stale replica has set aside. */
-static void try_leftovers(struct cn_core *core, const struct cn_chain *chain)
+static void try_leftovers(struct cn_core *core, struct cn_chain *chain)
 {
     const struct cn_chain *heir = cn_heir_to_search_for(core, chain);
     if (heir == NULL)

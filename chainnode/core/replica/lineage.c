@@ -304,7 +304,8 @@ bool cn_has_share_to_give(const struct cn_core *core, const struct cn_chain *cop
 
 bool cn_has_stuck_share(const struct cn_core *core, const struct cn_chain *copy)
 {
-    return is_unsplit_source(core, copy) && has_descendant(core, copy, cn_is_share_stuck);
+    return (is_unsplit_source(core, copy) && has_descendant(core, copy, cn_is_share_stuck)) ||
+           (cn_may_have_leftovers(core, copy) && cn_set_aside_is_stuck(core, copy, NULL));
 }
 
 /* ---- what waits ---- */
@@ -340,7 +341,7 @@ static bool are_leftovers_needed(const struct cn_core *core, const struct cn_cha
 {
     return cn_may_have_leftovers(core, copy) &&
            (core->map_version < copy->row.version || cn_heir_to_search_for(core, copy) != NULL ||
-            awaits_heir(core, copy));
+            awaits_heir(core, copy) || cn_set_aside_is_stuck(core, copy, NULL));
 }
 
 static bool is_in_job(const struct cn_core *core, const struct cn_chain *chain)

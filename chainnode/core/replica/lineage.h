@@ -58,6 +58,7 @@ bool cn_must_read_whole_share(const struct cn_core *core, const struct cn_chain 
  * made, so `source` stays as it is. */
 bool cn_is_share_stuck(const struct cn_core *core, const struct cn_chain *chain,
                        const struct cn_chain *source);
+/* The copy has such records of some chain, or leftovers (heirs.h) that it could not read. */
 bool cn_has_stuck_share(const struct cn_core *core, const struct cn_chain *copy);
 
 /* The copy may have the last leftovers (heirs.h) or a stuck share of a chain without a live

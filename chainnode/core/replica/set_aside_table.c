@@ -6,6 +6,7 @@
 #include "chainnode/core/format/rows_sum.h"
 #include "chainnode/core/format/set_aside_stored.h"
 #include "chainnode/core/replica/structs.h"
+#include "chainnode/core/state/state.h"
 
 enum { FORMAT = 1, KEY_BYTES = 6, HEAD_BYTES = 8, RECORD_BYTES = HEAD_BYTES + 8 * 8 };
 
@@ -153,6 +154,19 @@ struct cn_set_aside *cn_set_aside_moving(const struct cn_core *core, uint32_t ch
         if (aside->copy.chain == chain && aside->copy.state == WIRE_COPY_MOVING)
             return aside;
     return NULL;
+}
+
+bool cn_set_aside_is_stuck(const struct cn_core *core, const struct cn_chain *source,
+                           const struct cn_chain *heir)
+{
+    size_t cursor = 0;
+    const struct cn_set_aside *aside;
+    while ((aside = map_next(&CN_RESCUE(core)->set_aside, &cursor, NULL)) != NULL)
+        if (aside->is_stuck && aside->source == source->id &&
+            (heir == NULL || (aside->copy.chain == heir->id &&
+                              aside->copy.restart.epoch == cn_restart_epoch(heir))))
+            return true;
+    return false;
 }
 
 bool cn_set_aside_is_unfinished(const struct cn_core *core, const struct cn_set_aside *aside)

@@ -23,6 +23,10 @@ struct cn_set_aside {
     /* MOVING: the checksum of the records that have not left the stale replica (R38). */
     struct content_sum rest;
     bool has_rest;
+    /* A copy of leftovers, of which the replica of chain `source` could not read all. Not stored.
+     */
+    bool is_stuck;
+    uint32_t source;
 };
 
 enum err cn_set_aside_load(struct cn_core *core);
@@ -37,6 +41,10 @@ void cn_set_aside_put(struct cn_set_aside *aside, struct kv_batch *batch);
 void cn_set_aside_remove(struct cn_core *core, struct cn_set_aside *aside, struct kv_batch *batch);
 /* The one that the chain's stale copy is being moved to; NULL: there is none. */
 struct cn_set_aside *cn_set_aside_moving(const struct cn_core *core, uint32_t chain);
+/* A copy keeps this replica's leftovers because some could not be read (rescue/leftovers.h). With
+ * `heir`, only a copy for that chain's newest restart counts. */
+bool cn_set_aside_is_stuck(const struct cn_core *core, const struct cn_chain *source,
+                           const struct cn_chain *heir);
 /* A job is still copying leftovers to it (rescue/leftovers.h), or its last batch is not stored. */
 bool cn_set_aside_is_unfinished(const struct cn_core *core, const struct cn_set_aside *aside);
 struct wire_set_aside cn_set_aside_summary(const struct cn_core *core);

@@ -22,6 +22,7 @@ struct cn_leftovers {
     uint32_t next_heir; /* a stale replica: those with lower numbers are done */
     uint32_t copy;      /* a head: the set-aside copy that its last search made; 0: none */
     uint32_t given_up;  /* the heir of that copy, once an operator has discarded it; 0: none */
+    bool is_resting;    /* a head: only unreadable leftovers are left */
 };
 
 /* The key log (key_log.h) has the entries in (first, last], as of the last batch emitted. */
@@ -89,10 +90,12 @@ struct cn_rescue_job {
     uint32_t splits;         /* SPLIT: of `to` when the job began */
     uint32_t heir;           /* LEFTOVERS: whose keys it sets aside; `to` is 0 until it finds one */
     uint64_t restarts;       /* LEFTOVERS: cn_heirs_restarts when the job began */
+    uint64_t lsn;            /* LEFTOVERS: of `from` when the job began */
+    bool is_of_head;         /* LEFTOVERS: `from` was a head then */
     bool is_incomplete;      /* some records or chunks were missing or unreadable */
     bool is_merging;         /* SPLIT: `to` still has the records that it had before */
-    bool has_hidden;         /* SPLIT: `from` has records that were not read */
-    struct content_sum seen; /* SPLIT: of all records of `from` that were read */
+    bool has_hidden;         /* SPLIT, LEFTOVERS: `from` has records that were not read */
+    struct content_sum seen; /* of all records of `from` that were read; LEFTOVERS: only `rows` */
     unsigned step;           /* index in the order of families */
     struct cn_key cursor;    /* the first key that the phase has not finished */
     uint32_t upload; /* CHUNKS: this many uploads of the record at the cursor are finished */

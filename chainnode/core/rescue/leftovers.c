@@ -11,6 +11,7 @@
 struct leftover {
     struct cn_object_key name;
     struct cn_object_row row;
+    bool is_corrupt; /* `row` is unknown */
 };
 
 /* The heir's own stale replica on this disk may have had the same object. */
@@ -40,14 +41,31 @@ static bool is_given_up(const struct cn_core *core, const struct cn_chain *copy,
            done->restarts == cn_heirs_restarts(core, copy);
 }
 
-void cn_leftovers_note_discard(struct cn_core *core, const struct wire_copy *discarded)
+void cn_leftovers_note_discard(struct cn_core *core, struct cn_set_aside *discarded)
 {
+    const struct wire_copy *copy = &discarded->copy;
     size_t cursor = 0;
     for (struct cn_chain *chain; (chain = map_next(&core->chains, &cursor, NULL)) != NULL;) {
         struct cn_leftovers *done = CN_LEFTOVERS(chain);
-        if (done->copy == discarded->number)
-            *done = (struct cn_leftovers){.restarts = done->restarts, .given_up = discarded->chain};
+        if (done->copy == copy->number)
+            *done = (struct cn_leftovers){.restarts = done->restarts, .given_up = copy->chain};
+        if (!discarded->is_stuck || discarded->source != chain->id)
+            continue;
+        const struct cn_chain *heir = cn_chain_get(core, copy->chain);
+        done->is_resting = false;
+        if (heir != NULL && copy->restart.epoch == cn_restart_epoch(heir))
+            done->given_up = heir->id;
     }
+    discarded->is_stuck = false;
+    /* Otherwise the discard would also give up the stale replica of the copy's own chain. */
+    if (copy->state != WIRE_COPY_MOVING)
+        discarded->copy.flags &= (uint8_t)~WIRE_COPY_UNREADABLE;
+}
+
+bool cn_leftovers_are_resting(const struct cn_core *core, const struct cn_chain *head)
+{
+    const struct cn_leftovers *done = CN_LEFTOVERS(head);
+    return done->is_resting && done->restarts == cn_heirs_restarts(core, head);
 }
 
 static const struct cn_chain *lost_by(const struct cn_core *core, const struct cn_chain *copy,
@@ -63,8 +81,12 @@ static const struct cn_chain *lost_by(const struct cn_core *core, const struct c
         return NULL;
     const struct wire_copy aside = {.flags = WIRE_COPY_INCOMPLETE,
                                     .restart = cn_heir_restart(copy, heir)};
-    bool is_lost = aside.restart.epoch != 0 && cn_object_row_decode(value, &leftover->row) &&
-                   (leftover->row.kind & CN_VERSION_SHOWN) == 0 &&
+    if (aside.restart.epoch == 0)
+        return NULL;
+    leftover->is_corrupt = !cn_object_row_decode(value, &leftover->row);
+    if (leftover->is_corrupt)
+        return heir;
+    bool is_lost = (leftover->row.kind & CN_VERSION_SHOWN) == 0 &&
                    cn_may_be_lost(core, &aside, bucket, &leftover->row, slice_of(NULL, 0));
     return is_lost && !is_set_aside(core, leftover) ? heir : NULL;
 }
@@ -76,21 +98,42 @@ const struct cn_chain *cn_leftover_lost_by(const struct cn_core *core, const str
     return lost_by(core, copy, key, value, &leftover);
 }
 
-void cn_leftovers_begin(struct cn_core *core, const struct cn_chain *copy,
-                        const struct cn_chain *heir)
+/* A stale replica's checksum shows hidden records, and also covers MULTI. A head's changes during
+ * the walk, but a head deletes only records that it has seen. */
+static const unsigned families[] = {CN_FAMILY_MULTI, CN_FAMILY_OBJECTS};
+
+static void begin_walk(struct cn_rescue_job *job)
+{
+    job->step = job->is_of_head ? 1 : 0;
+    job->seen.rows = 0;
+    job->is_incomplete = false;
+    cn_job_rewind(job, job->from);
+}
+
+void cn_leftovers_begin(struct cn_core *core, struct cn_chain *copy, const struct cn_chain *heir)
 {
     struct cn_rescue_job *job = &CN_RESCUE(core)->job;
+    uint64_t restarts = cn_heirs_restarts(core, copy);
+    if (cn_is_head(copy) && cn_set_aside_is_stuck(core, copy, heir)) {
+        struct cn_leftovers *done = CN_LEFTOVERS(copy);
+        if (done->restarts != restarts)
+            *done = (struct cn_leftovers){.restarts = restarts};
+        done->is_resting = true;
+        return;
+    }
     *job = (struct cn_rescue_job){.kind = CN_JOB_LEFTOVERS,
                                   .from = copy->id,
                                   .heir = heir->id,
-                                  .restarts = cn_heirs_restarts(core, copy)};
-    cn_job_rewind(job, job->from);
+                                  .restarts = restarts,
+                                  .lsn = copy->settled.lsn,
+                                  .is_of_head = cn_is_head(copy)};
+    begin_walk(job);
 }
 
 /* The heir may have changed any of these objects after the split, and some leftovers may be gone.
  * So the copy is incomplete, and its position is that of its newest object. */
-static void add_copy(struct cn_core *core, const struct cn_chain *source,
-                     const struct cn_chain *heir)
+static struct cn_set_aside *add_copy(struct cn_core *core, const struct cn_chain *source,
+                                     const struct cn_chain *heir)
 {
     struct cn_set_aside *aside = cn_set_aside_add(core);
     aside->copy.chain = heir->id;
@@ -98,24 +141,28 @@ static void add_copy(struct cn_core *core, const struct cn_chain *source,
     aside->copy.flags = WIRE_COPY_INCOMPLETE;
     aside->copy.restart = cn_heir_restart(source, heir);
     aside->splits = heir->row.splits;
-    CN_RESCUE(core)->job.to = aside->copy.number;
     TRACE(&core->options.trace, "chain %u: its restart has lost leftovers of chain %u", heir->id,
           source->id);
+    return aside;
 }
 
 /* The job writes nothing until it has found a lost record, so it can search a full disk. */
 static bool take_record(struct cn_core *core, unsigned family, struct slice key, struct slice value,
                         struct kv_batch *batch)
 {
-    (void)family;
-    const struct cn_rescue_job *job = &CN_RESCUE(core)->job;
+    struct cn_rescue_job *job = &CN_RESCUE(core)->job;
+    job->seen.rows++;
+    if (family != CN_FAMILY_OBJECTS)
+        return true;
     const struct cn_chain *source = cn_chain_get(core, job->from);
     struct leftover leftover;
     const struct cn_chain *heir = lost_by(core, source, key, value, &leftover);
     if (heir == NULL || heir->id != job->heir)
         return true;
+    if (leftover.is_corrupt)
+        return false;
     if (job->to == 0)
-        add_copy(core, source, heir);
+        job->to = add_copy(core, source, heir)->copy.number;
     if (job->phase != CN_JOB_RECORDS)
         return true;
     struct cn_set_aside *aside = map_get(&CN_RESCUE(core)->set_aside, job->to);
@@ -125,17 +172,54 @@ static bool take_record(struct cn_core *core, unsigned family, struct slice key,
     return true;
 }
 
+/* True: the walk has ended. */
+static bool take_records(struct cn_core *core, struct kv_batch *batch)
+{
+    struct cn_rescue_job *job = &CN_RESCUE(core)->job;
+    const struct cn_chain *source = cn_chain_get(core, job->from);
+    if (!cn_job_records(core, families[job->step], take_record, batch))
+        return false;
+    cn_job_rewind(job, job->from);
+    if (++job->step < ARRAY_COUNT(families))
+        return false;
+    bool is_unchanged = !job->is_of_head && source->settled.lsn == job->lsn;
+    job->has_hidden = is_unchanged ? cn_job_has_hidden(job, source) : job->is_incomplete;
+    return true;
+}
+
+/* Without any object the copy is only there to be discarded. It is not stored, so that a full disk
+ * can have it, and repeated starts do not pile such copies up. */
+static void end_stuck(struct cn_core *core, struct cn_chain *source, struct cn_set_aside *aside)
+{
+    const struct cn_chain *heir = cn_chain_get(core, CN_RESCUE(core)->job.heir);
+    if (cn_set_aside_is_stuck(core, source, heir))
+        return;
+    if (aside == NULL)
+        aside = add_copy(core, source, heir);
+    aside->copy.state = WIRE_COPY_SET_ASIDE;
+    aside->is_stuck = true;
+    aside->source = source->id;
+    cn_set_aside_unreadable(core, source, aside);
+    core->is_beat_wanted = true;
+}
+
 /* A head searches again whenever it meets a lost record that it would delete. It has deleted the
- * records of one search before it begins the next, so it remembers only the last copy. */
+ * records of one search before it begins the next, so it remembers only the last copy. A stale
+ * replica that has changed during the search is searched again. */
 static void end(struct cn_core *core)
 {
     struct cn_rescue_job *job = &CN_RESCUE(core)->job;
     struct cn_chain *source = cn_chain_get(core, job->from);
-    if (source->role == CN_ROLE_NONE)
-        *CN_LEFTOVERS(source) =
-            (struct cn_leftovers){.restarts = job->restarts, .next_heir = job->heir + 1};
-    else if (map_get(&CN_RESCUE(core)->set_aside, job->to) != NULL)
-        *CN_LEFTOVERS(source) = (struct cn_leftovers){.restarts = job->restarts, .copy = job->to};
+    struct cn_leftovers *done = CN_LEFTOVERS(source);
+    struct cn_set_aside *aside = map_get(&CN_RESCUE(core)->set_aside, job->to);
+    if (done->restarts != job->restarts)
+        *done = (struct cn_leftovers){.restarts = job->restarts};
+    if (job->has_hidden)
+        end_stuck(core, source, aside);
+    if (source->role != CN_ROLE_NONE && aside != NULL)
+        *done = (struct cn_leftovers){.restarts = job->restarts, .copy = job->to};
+    else if (source->role == CN_ROLE_NONE && !job->is_of_head && source->settled.lsn == job->lsn)
+        *done = (struct cn_leftovers){.restarts = job->restarts, .next_heir = job->heir + 1};
     job->phase = CN_JOB_DONE;
 }
 
@@ -143,7 +227,7 @@ void cn_leftovers_write(struct cn_core *core, struct kv_batch *batch)
 {
     struct cn_rescue_job *job = &CN_RESCUE(core)->job;
     if (job->to == 0) {
-        if (cn_job_records(core, CN_FAMILY_OBJECTS, take_record, batch) && job->to == 0)
+        if (take_records(core, batch) && job->to == 0)
             end(core);
         return;
     }
@@ -152,10 +236,10 @@ void cn_leftovers_write(struct cn_core *core, struct kv_batch *batch)
     case CN_JOB_BEGIN:
         cn_set_aside_put(aside, batch);
         job->phase = CN_JOB_RECORDS;
-        cn_job_rewind(job, job->from);
+        begin_walk(job);
         break;
     case CN_JOB_RECORDS:
-        if (!cn_job_records(core, CN_FAMILY_OBJECTS, take_record, batch))
+        if (!take_records(core, batch))
             break;
         job->phase = CN_JOB_CHUNKS;
         cn_job_rewind(job, job->to);

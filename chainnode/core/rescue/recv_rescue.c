@@ -312,7 +312,7 @@ static void set_state(struct cn_core *core, uint64_t conn, uint64_t request,
                       struct cn_set_aside *aside, enum wire_copy_state state)
 {
     if (state == WIRE_COPY_DISCARDING)
-        cn_leftovers_note_discard(core, &aside->copy);
+        cn_leftovers_note_discard(core, aside);
     aside->copy.state = (uint8_t)state;
     aside->is_dirty = true;
     CN_RESCUE(core)->has_dirty = true;

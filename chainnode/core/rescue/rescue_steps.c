@@ -46,6 +46,12 @@ bool cn_job_has_missed(const struct cn_rescue_job *job, const struct content_sum
     return (int64_t)(sum->rows - job->seen.rows) > 0;
 }
 
+bool cn_job_has_hidden(const struct cn_rescue_job *job, const struct cn_chain *source)
+{
+    return job->is_incomplete || (!source->content.is_relative && !cn_job_has_gaps(source) &&
+                                  cn_job_has_missed(job, &source->content.sum));
+}
+
 void cn_job_count(struct cn_core *core, struct wire_copy *copy, const struct cn_key *key,
                   const struct cn_object_row *row)
 {
@@ -133,11 +139,12 @@ static enum err walk_to_gap(struct cn_core *core, struct cn_walk *walk, struct k
         bool is_read = kv_iterator_next(&core->kv, rows, &key, &value);
         if (!is_read && !kv_iterator_pass_damaged(&core->kv, rows, &key))
             break;
-        if (!is_read || key.length > sizeof walk->cursor->bytes) {
+        if ((!is_read && !walk->takes_corrupt) || key.length > sizeof walk->cursor->bytes) {
             walk->has_skipped = true;
         } else {
             set_start(walk->cursor, key);
-            walk->is_stopped = !walk->take(core, key, value, walk->context);
+            walk->is_stopped =
+                !walk->take(core, key, is_read ? value : slice_of(NULL, 0), walk->context);
         }
         kv_gap_key_after(key, next);
     }
@@ -171,8 +178,11 @@ static bool walk(struct cn_core *core, uint32_t chain, unsigned family, cn_walk_
                  void *context)
 {
     struct cn_rescue_job *job = &CN_RESCUE(core)->job;
-    struct cn_walk records = {
-        .family = family, .cursor = &job->cursor, .take = take, .context = context};
+    struct cn_walk records = {.family = family,
+                              .cursor = &job->cursor,
+                              .take = take,
+                              .context = context,
+                              .takes_corrupt = job->kind == CN_JOB_LEFTOVERS};
     note_error(core, cn_walk_readable(core, chain, &records));
     job->is_incomplete = job->is_incomplete || records.has_skipped;
     return !records.is_stopped;

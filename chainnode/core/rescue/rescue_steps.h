@@ -15,8 +15,9 @@ struct cn_walk {
     struct cn_key *cursor; /* where to begin; then the key that `take` was given last */
     cn_walk_take take;
     void *context;
-    bool is_stopped;  /* by `take` */
-    bool has_skipped; /* something could not be read */
+    bool takes_corrupt; /* `take` also gets the keys of corrupt values, with an empty value */
+    bool is_stopped;    /* by `take` */
+    bool has_skipped;   /* something could not be read */
 };
 
 /* Hands each readable record of a chain or set-aside copy to `take`. It goes on behind corrupt
@@ -43,6 +44,9 @@ bool cn_job_chunks(struct cn_core *core, unsigned family, struct kv_batch *batch
 bool cn_job_has_gaps(const struct cn_chain *chain);
 /* The job has seen fewer records than `sum` covers. */
 bool cn_job_has_missed(const struct cn_rescue_job *job, const struct content_sum *sum);
+/* After a walk over the families that `source` has in its checksum: some records were not read.
+ * Unlike a missing chunk or session, they may be objects that can be read again later. */
+bool cn_job_has_hidden(const struct cn_rescue_job *job, const struct cn_chain *source);
 /* Counts a record for the set-aside copy, unless an earlier attempt has put it there. */
 void cn_job_count(struct cn_core *core, struct wire_copy *copy, const struct cn_key *key,
                   const struct cn_object_row *row);

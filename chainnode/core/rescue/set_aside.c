@@ -303,15 +303,21 @@ void cn_set_aside_finish(struct cn_core *core, struct cn_chain *chain, struct cn
              "recover brings them back");
 }
 
+void cn_set_aside_unreadable(struct cn_core *core, struct cn_chain *chain,
+                             struct cn_set_aside *aside)
+{
+    aside->copy.flags |= WIRE_COPY_UNREADABLE;
+    cn_alarm(core, chain, "DAMAGED",
+             "some records of the copy that is being set aside cannot be read: see catena admin "
+             "set-aside");
+}
+
 /* Records that could not be read stay where they are, so the chain takes no role on this node. */
 static void end(struct cn_core *core, struct cn_chain *chain, struct cn_set_aside *aside,
                 struct kv_batch *batch)
 {
     if (CN_RESCUE(core)->job.is_incomplete) {
-        aside->copy.flags |= WIRE_COPY_UNREADABLE;
-        cn_alarm(core, chain, "DAMAGED",
-                 "some records of the copy that is being set aside cannot be read: see catena "
-                 "admin set-aside");
+        cn_set_aside_unreadable(core, chain, aside);
         return;
     }
     cn_lineage_put(chain, aside->copy.restart.epoch, aside->splits, batch);

@@ -19,6 +19,9 @@ struct cn_set_aside *cn_set_aside_begin(struct cn_core *core, struct cn_chain *c
  */
 void cn_set_aside_refilled(const struct cn_core *core, const struct cn_chain *chain,
                            struct kv_batch *batch);
+/* The job could not read all of the chain's replica, which is kept until the copy is discarded. */
+void cn_set_aside_unreadable(struct cn_core *core, struct cn_chain *chain,
+                             struct cn_set_aside *aside);
 /* The next step of a CN_JOB_SET_ASIDE, and of a CN_JOB_DISCARD. */
 void cn_set_aside_write(struct cn_core *core, struct kv_batch *batch);
 void cn_discard_write(struct cn_core *core, struct kv_batch *batch);

@@ -72,13 +72,6 @@ static bool has_read_all(const struct cn_rescue_job *job, const struct cn_chain 
            (source->content.is_relative || content_sum_equal(&job->seen, &source->content.sum));
 }
 
-/* Unlike a missing chunk or session, such records may be objects that can be read again later. */
-static bool has_hidden(const struct cn_rescue_job *job, const struct cn_chain *source)
-{
-    return job->is_incomplete || (!source->content.is_relative && !cn_job_has_gaps(source) &&
-                                  cn_job_has_missed(job, &source->content.sum));
-}
-
 /* Without a lineage record the source may be younger than the split, and its position that of
  * another history. */
 static bool is_exact(const struct cn_rescue_job *job, const struct cn_chain *source)
@@ -129,7 +122,7 @@ static void next_family(struct cn_rescue_job *job, const struct cn_chain *source
 {
     bool is_records = job->phase == CN_JOB_RECORDS;
     if (is_records && cn_twin_family(job->step) == CN_FAMILY_OBJECTS)
-        job->has_hidden = has_hidden(job, source);
+        job->has_hidden = cn_job_has_hidden(job, source);
     /* Sessions and tokens come last, and name no chunks. */
     if (cn_twin_family(++job->step) == (is_records ? CN_FAMILY_COUNT : CN_FAMILY_SESSIONS)) {
         job->phase = is_records ? CN_JOB_CHUNKS : CN_JOB_END;

@@ -56,7 +56,8 @@ static bool is_being_copied(const struct cn_core *core, const struct cn_chain *c
 static bool may_have_foreign(const struct cn_core *core, const struct cn_chain *chain)
 {
     return cn_is_head(chain) && !chain->is_halted && chain->row.splits > chain->pruned &&
-           !is_being_copied(core, chain) && do_halves_serve(core, chain);
+           !is_being_copied(core, chain) && !cn_leftovers_are_resting(core, chain) &&
+           do_halves_serve(core, chain);
 }
 
 /* Who has applied this has applied the deletions before it. Once in each epoch: somebody may have
@@ -219,7 +220,8 @@ static bool look(struct cn_core *core, struct cn_chain *chain, enum err *err)
                                           ? cn_leftover_lost_by(core, chain, rows.key, rows.value)
                                           : NULL;
         if (heir != NULL) {
-            prune->lost_by = heir->id;
+            if (prune->lost_by == 0 || !cn_set_aside_is_stuck(core, chain, heir))
+                prune->lost_by = heir->id;
             continue;
         }
         prune->has_found = true;

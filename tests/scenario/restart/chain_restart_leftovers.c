@@ -347,6 +347,141 @@ START_TEST(the_head_does_not_rest_between_its_heirs)
 }
 END_TEST
 
+/* ---- records that cannot be read ---- */
+
+enum fault { HIDDEN, CORRUPT_BLOCK, CORRUPT_VALUE };
+
+/* At the last of the keys that the heir has lost. */
+static void break_leftover(uint32_t heir, enum fault fault)
+{
+    unsigned last = KEYS - 1;
+    while (world_chain_of(world, name_of("lost", last)) != heir)
+        last--;
+    struct cn_key key = cn_key_object(0, WORLD_BUCKET, slice_of_text(name_of("lost", last)));
+    struct kv_memory *store = world->nodes[4].store;
+    world->are_disks_broken = true;
+    if (fault == CORRUPT_VALUE)
+        ck_assert(kv_memory_damage(store, CN_FAMILY_OBJECTS, cn_key_slice(&key)));
+    else
+        kv_memory_cut(store, CN_FAMILY_OBJECTS, cn_key_slice(&key),
+                      fault == HIDDEN ? ERR_OK : ERR_CORRUPT);
+}
+
+/* The chain's one unreadable copy on node 4; number 0 if it has none. */
+static struct wire_copy unreadable_copy(uint32_t chain)
+{
+    const struct wire_rescued *reply =
+        &ask(4, (struct wire_rescue){.number = CN_SET_ASIDE_FIRST})->u.rescued;
+    struct wire_copy found = {0};
+    for (uint32_t i = 0; i < reply->copies_count; i++) {
+        if (reply->copies[i].chain != chain || (reply->copies[i].flags & WIRE_COPY_UNREADABLE) == 0)
+            continue;
+        ck_assert_uint_eq(found.number, 0);
+        found = reply->copies[i];
+    }
+    return found;
+}
+
+static void discard_unreadable(uint32_t chain)
+{
+    struct wire_copy copy = unreadable_copy(chain);
+    (void)ask(4, (struct wire_rescue){.step = WIRE_RESCUE_DISCARD,
+                                      .number = copy.number,
+                                      .chain = copy.chain,
+                                      .restart_epoch = copy.restart.epoch});
+}
+
+/* The parent loses nothing, so only its leftovers keep the stale replica on node 4. */
+static void leave_stale_parent(void)
+{
+    lose_child();
+    join(0, "4", 3);
+    world_crash(world, 4, SIZE_MAX);
+    world_row_push(world, 0, "3", 0);
+    restart_from(1, 3);
+    world_advance(world, PRUNE_US);
+}
+
+static void return_blocked(enum fault fault, uint32_t joiner)
+{
+    world_restart(world, 4);
+    break_leftover(1, fault);
+    world_row_push(world, 0, "3", joiner);
+    world_push_all(world);
+    world_advance(world, PRUNE_US);
+    ck_assert_uint_ne(unreadable_copy(1).number, 0);
+    ck_assert(world_view(world, 4, 0).is_blocked);
+    ck_assert_int_eq(world_view(world, 4, 0).role, CN_ROLE_NONE);
+}
+
+static void assert_leftovers_are_set_aside_later(enum fault fault, uint32_t joiner)
+{
+    leave_stale_parent();
+    world->gives_up_old = true;
+    for (unsigned i = 0; i < 3; i++) {
+        return_blocked(fault, joiner);
+        world_crash(world, 4, SIZE_MAX);
+        kv_memory_mend(world->nodes[4].store);
+    }
+    start_again(4);
+    join(0, "3", 4);
+    ck_assert_uint_eq(unreadable_copy(1).number, 0);
+    ck_assert_uint_eq(count_set_aside(4, 1), keys_of("lost", 1));
+    ck_assert_uint_le(cn_set_aside_summary(world->nodes[4].core).undecided, 2);
+}
+
+START_TEST(a_stale_parent_that_hides_leftovers_is_not_resynced)
+{
+    assert_leftovers_are_set_aside_later(HIDDEN, 4);
+}
+END_TEST
+
+START_TEST(a_stale_parent_with_a_corrupt_block_is_not_deleted)
+{
+    assert_leftovers_are_set_aside_later(CORRUPT_BLOCK, 0);
+}
+END_TEST
+
+START_TEST(an_operator_can_give_up_the_corrupt_leftovers_of_a_stale_parent)
+{
+    leave_stale_parent();
+    return_blocked(CORRUPT_VALUE, 4);
+    ck_assert_uint_eq(count_set_aside(4, 1), keys_of("lost", 1) - 1);
+    discard_unreadable(1);
+    world_advance(world, PRUNE_US);
+    ck_assert(world->rows[0].is_synced);
+    ck_assert_uint_eq(count_set_aside(4, 1), 0);
+}
+END_TEST
+
+START_TEST(a_head_with_a_corrupt_leftover_rests_until_it_is_given_up)
+{
+    /* So large that the head can read the records without their values. */
+    char value[CN_OUTSIDE_BYTES_MIN + 1] = {0};
+    memset(value, 'x', sizeof value - 1);
+    for (unsigned i = 0; i < KEYS; i++)
+        put(name_of("lost", i), value);
+    lose_heirs(2);
+    kv_memory_set_heads(world->nodes[4].store, CN_FAMILY_OBJECTS, cn_object_head_bytes);
+    break_leftover(1, CORRUPT_VALUE);
+    for (uint32_t chain = 1; chain < 4; chain++)
+        order_restart(chain, 3);
+    world_push_all(world);
+    world_advance(world, 2 * (uint64_t)PRUNE_US);
+    uint64_t met = kv_memory_damage_met(world->nodes[4].store);
+    world_advance(world, PRUNE_US);
+    ck_assert_uint_eq(kv_memory_damage_met(world->nodes[4].store), met);
+    ck_assert_uint_ne(unreadable_copy(1).number, 0);
+    for (uint32_t chain = 1; chain < 4; chain++)
+        ck_assert_uint_eq(count_set_aside(4, chain), keys_of("lost", chain) - (chain == 1 ? 1 : 0));
+    ck_assert_uint_eq(unreadable_copy(2).number + unreadable_copy(3).number, 0);
+    discard_unreadable(1);
+    world_advance(world, PRUNE_US);
+    ck_assert_uint_eq(count_set_aside(4, 1), 0);
+    assert_is_pruned(4);
+}
+END_TEST
+
 int main(void)
 {
     const TTest *tests[] = {
@@ -363,6 +498,10 @@ int main(void)
         a_restart_from_before_the_split_loses_no_leftovers,
         the_keys_of_a_grandchild_are_kept_and_set_aside_too,
         the_head_does_not_rest_between_its_heirs,
+        a_stale_parent_that_hides_leftovers_is_not_resynced,
+        a_stale_parent_with_a_corrupt_block_is_not_deleted,
+        an_operator_can_give_up_the_corrupt_leftovers_of_a_stale_parent,
+        a_head_with_a_corrupt_leftover_rests_until_it_is_given_up,
     };
     return fixture_run("chain_restart_leftovers", tests, ARRAY_COUNT(tests), put_keys);
 }

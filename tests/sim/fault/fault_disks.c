@@ -1,6 +1,7 @@
 /* Disks of nodes: slow, full, failing, gone, back from the past. */
 #include "base/contract.h"
 #include "chainnode/core/cn_core.h"
+#include "chainnode/core/replica/set_aside_table.h"
 #include "config_master/core/state/cm_state.h"
 #include "tests/sim/coding/coding.h"
 #include "tests/sim/deletion/losses.h"
@@ -141,13 +142,14 @@ void fault_short_walks(struct world *world)
         fault_kill_node(fault_pick(world, SIM_NODE), false, 1000000);
 }
 
+/* A head that keeps unreadable leftovers still serves, so only its node's summary shows it. */
 static bool is_blocked(const struct cn_core *core)
 {
     struct cn_chain_view view;
     for (uint32_t c = 0; core != NULL && c < SIM_CHAINS_MAX; c++)
         if (cn_core_view(core, c, &view) && view.is_blocked)
             return true;
-    return false;
+    return core != NULL && (cn_set_aside_summary(core).flags & WIRE_COPY_UNREADABLE) != 0;
 }
 
 bool faults_restart_blocked(struct world *world)
