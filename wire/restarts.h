@@ -9,5 +9,7 @@
  * if there is no such restart. */
 struct wire_restart wire_restarts_after(const struct wire_restart *restarts, uint32_t count,
                                         uint64_t epoch);
+/* Whether a copy at `position` may have updates that `missed`, a result of that function, lost. */
+bool wire_may_be_ahead(struct wire_restart missed, struct origin position, bool is_incomplete);
 
 #endif

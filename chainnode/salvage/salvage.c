@@ -281,8 +281,8 @@ static bool find_missed_restart(struct walk *walk, const struct salvage_rank *ra
         wire_restarts_after(config->restarts, config->restarts_count, known);
     walk->lost_after = missed.position;
     walk->lost_before = (struct origin){missed.epoch, 0};
-    return missed.epoch != 0 && rank->has_keys && !rank->is_current &&
-           origin_compare(walk->lost_after, replica->position) < 0;
+    return rank->has_keys && !rank->is_current &&
+           wire_may_be_ahead(missed, replica->position, replica->row.is_syncing);
 }
 
 static void report_gap(const struct walk *walk, struct salvage_gap gap)

@@ -140,15 +140,15 @@ static struct wire_restart missed_by(const struct cn_chain *copy, const struct c
                                known > copy->applied.epoch ? known : copy->applied.epoch);
 }
 
-/* An incomplete copy may have records that are newer than its position. Even the oldest copy may
- * have chunks of which the restarted chain has only outdated stubs (R102). */
+/* Even the oldest copy may have chunks of which the restarted chain has only outdated stubs (R102).
+ */
 static bool is_ahead(const struct cn_core *core, const struct cn_chain *copy,
                      const struct cn_row *row, struct wire_restart *ret_restart)
 {
     *ret_restart = missed_by(copy, row);
     return ret_restart->epoch != 0 && !PLANTED(R62_NOT_SET_ASIDE) &&
-           (copy->is_syncing || CN_RESCUE(core)->has_policies ||
-            origin_compare(copy->applied, ret_restart->position) > 0);
+           (CN_RESCUE(core)->has_policies ||
+            wire_may_be_ahead(*ret_restart, copy->applied, copy->is_syncing));
 }
 
 bool cn_is_ahead_of_restart(const struct cn_core *core, const struct cn_chain *chain,

@@ -27,7 +27,8 @@ static const unsigned families[] = {CN_FAMILY_OBJECTS, CN_FAMILY_MULTI, CN_FAMIL
  * that one has all that another has. So `recover` must skip none of them. */
 static bool has_several_restarts(const struct cn_row *row, struct origin since)
 {
-    return row->restarts_count > 1 && row->restarts[row->restarts_count - 2].epoch > since.epoch;
+    return row->restarts_count > 1 && row->restarts[row->restarts_count - 2].epoch > since.epoch &&
+           !PLANTED(R62_OTHER_HISTORY_COMPLETE);
 }
 
 /* The checksum does not show a declared loss (R144). A replica with a lower position may have those

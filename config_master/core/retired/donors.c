@@ -35,7 +35,7 @@ static bool is_ahead(const struct plan_row *row, struct origin applied, uint64_t
 {
     struct wire_restart missed =
         wire_restarts_after(row->restarts, row->restarts_count, known_epoch);
-    return missed.epoch != 0 && origin_compare(applied, missed.position) > 0;
+    return wire_may_be_ahead(missed, applied, false);
 }
 
 /* A replica at the position of a restart may have taken part in it. Only its node knows. */

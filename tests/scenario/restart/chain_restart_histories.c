@@ -2,6 +2,7 @@
  * than its configuration can list (R62). */
 #include "chainnode/core/format/gaps.h"
 #include "chainnode/core/format/rows_codec.h"
+#include "chainnode/core/format/rows_sum.h"
 #include "tests/scenario/chain/lib/set_aside_copy.h"
 #include "tests/scenario/restart/restarts.h"
 
@@ -25,7 +26,9 @@ static void commit_late_by_restart(uint32_t last)
 
 static void go_back_to(uint32_t node)
 {
-    world_crash(world, world->rows[0].members[0].node, SIZE_MAX);
+    uint32_t member = world->rows[0].members[0].node;
+    if (world->nodes[member].core != NULL)
+        world_crash(world, member, SIZE_MAX);
     world_restart(world, node);
     world_advance(world, SETTLE_US);
     restart_from(0, node);
@@ -89,6 +92,40 @@ START_TEST(a_copy_with_such_a_write_is_not_superseded_by_a_higher_position)
     struct wire_copy copy = return_node_1();
     ck_assert_uint_eq(copy.objects, 1);
     ck_assert_uint_eq(copy.flags, WIRE_COPY_INCOMPLETE);
+}
+END_TEST
+
+/* An unfinished copy of a child chain has objects but no position. So has a recovered replica that
+ * has lost its state record. */
+static void lose_position(uint32_t node)
+{
+    struct kv_batch *batch = kv_batch_new();
+    struct cn_key sum = cn_key_sum(0);
+    kv_batch_delete(batch, CN_FAMILY_META, cn_key_slice(&sum));
+    cn_state_row_put(batch, 0, &(struct cn_state_row){.is_syncing = true});
+    ck_assert_int_eq(kv_memory_apply(world->nodes[node].store, batch), ERR_OK);
+    kv_memory_sync(world->nodes[node].store);
+    kv_batch_free(batch);
+}
+
+/* The first restart makes node 1 complete, and no write gives it a position before the second. */
+START_TEST(a_replica_without_a_position_sets_its_objects_aside)
+{
+    put("kept", "k");
+    world_advance(world, SETTLE_US);
+    world_crash(world, 2, SIZE_MAX);
+    reconfigure("1");
+    put("late", "x");
+    world_advance(world, REPAIR_US);
+    world_crash(world, 1, SIZE_MAX);
+    lose_position(1);
+    go_back_to(1);
+    world_advance(world, REPAIR_US);
+    assert_shows("late", "x");
+    ck_assert(origin_is_none(world_view(world, 1, 0).applied));
+    go_back_to(2);
+    assert_shows("late", NULL);
+    ck_assert_uint_eq(return_node_1().objects, 2);
 }
 END_TEST
 
@@ -162,6 +199,7 @@ int main(void)
         such_a_write_is_set_aside_when_the_two_restarts_are_merged,
         such_a_write_is_set_aside_by_a_replica_that_missed_both_restarts,
         a_copy_with_such_a_write_is_not_superseded_by_a_higher_position,
+        a_replica_without_a_position_sets_its_objects_aside,
         restarts_within_one_history_set_aside_only_what_they_lost,
         a_snapshot_stays_damaged_when_its_restart_is_merged_with_a_harmless_one,
     };
