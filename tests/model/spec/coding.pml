@@ -5,6 +5,7 @@
  * and twice, holders lose what they have not synced, and the encoder can compute wrong bytes. With
  * RESTART an operator restarts the chain from an empty stale replica, and the lost one is set aside.
  * The operator discards that copy and orders the lost history's fragments deleted, in any order (R151).
+ * With INCOMPLETE too, the replica that is used has kept the CODED record of an object that it lacks.
  * With STALE it is restarted from a head that died with an uncommitted CODED entry, and a chunk
  * repair can run at any moment (R101).
  * Holders do not change here; coding_groups.pml covers that.
@@ -15,6 +16,7 @@
  *
  * holds:
  * holds: -DRESTART
+ * holds: -DRESTART -DINCOMPLETE
  * holds: -DSTALE
  * fails: -DBREAK=RELEASED_EARLY
  * fails: -DBREAK=NOT_VERIFIED
@@ -28,6 +30,8 @@
  * fails: -DBREAK=RESTART_IGNORED -DRESTART
  * fails: -DBREAK=ORDER_IGNORES_COPY -DRESTART
  * fails: -DBREAK=ORDER_COVERS_LATER -DRESTART
+ * fails: -DBREAK=LONE_RECORD_KEPT -DRESTART -DINCOMPLETE
+ * fails: -DBREAK=LONE_RECORD_IS_DEAD -DRESTART -DINCOMPLETE
  * fails: -DBREAK=REPLAY_WRITES_STUB -DSTALE
  * fails: -DBREAK=REPAIR_TRUSTS_RECORD -DSTALE
  */
@@ -45,6 +49,8 @@
 #define REPAIR_TRUSTS_RECORD 12 /* R101 */
 #define ORDER_IGNORES_COPY 13 /* R151: it takes effect while a set-aside copy is undecided */
 #define ORDER_COVERS_LATER 14 /* R151: it also covers a later restart */
+#define LONE_RECORD_KEPT 15    /* R100 */
+#define LONE_RECORD_IS_DEAD 16 /* R100 */
 #ifndef BREAK
 #define BREAK 0
 #endif
@@ -95,6 +101,8 @@ end: do
   :: d_step { IS_QUIET && coded[a] && !dead[a] && (chunk == BYTES || has_purge_record || BREAK == DEAD_BEFORE_DECODED) ->
        order(KILL, a) }
   :: d_step { IS_QUIET && coded[a] && dead[a] -> order(END_CODED, a) }
+  :: d_step { IS_QUIET && coded[a] && is_restarted && chunk == 0 && !dead[a] && BREAK != LONE_RECORD_KEPT ->
+       order((BREAK == LONE_RECORD_IS_DEAD -> KILL : END_CODED), a) }
   :: d_step { cached[a] != 0 && (dead[a] || (BREAK == UNCOMMITTED_DEAD && entry == DECODE && entry_of == a)) ->
        drop(a, ALL) }
   :: d_step { IS_QUIET && dead[a] && !begun[a] && !coded[a] && cached[a] == 0 -> order(FORGET, a) }
@@ -118,6 +126,12 @@ end: do
   od
 }
 
+#ifdef INCOMPLETE
+#define KEEPS_RECORD(a) (set_aside == a)
+#else
+#define KEEPS_RECORD(a) 0
+#endif
+
 active proctype chain() {
 end: do
   :: d_step { !IS_QUIET ->
@@ -132,12 +146,13 @@ end: do
        fi;
        order(0, 0) }
   :: atomic { failovers < 2 -> failovers++; running = 0; if :: order(0, 0) :: skip fi }
-  :: d_step { !is_released -> is_released = 1; has_purge_record = 1 }
+  :: d_step { !is_released -> is_released = 1; has_purge_record = (chunk != 0) }
   :: d_step { has_purge_record && (!(begun[1] | begun[2] | coded[1] | coded[2]) || BREAK == PURGE_DOES_NOT_WAIT) ->
        has_purge_record = 0; chunk = 0 }
 #ifdef RESTART
   :: d_step { !is_restarted && !is_released -> is_restarted = 1; set_aside = chunk; chunk = 0; running = 0;
-       order(0, 0); begun[1] = 0; begun[2] = 0; coded[1] = 0; coded[2] = 0; dead[1] = 0; dead[2] = 0 }
+       order(0, 0); begun[1] = 0; begun[2] = 0; dead[1] = 0; dead[2] = 0;
+       coded[1] = KEEPS_RECORD(1); coded[2] = KEEPS_RECORD(2) }
   :: d_step { set_aside != 0 && !is_away -> set_aside = 0 }
   :: d_step { set_aside != 0 && !is_away -> is_away = 1 }
   :: d_step { is_restarted && !is_discarded -> is_discarded = 1; is_accepted = 1 }

@@ -7,6 +7,7 @@
  * Claims: a node never takes a map from masters whose log lacks its own map, unless the term of that map is forgotten or
  * of an older generation. Masters are never declared rolled back unless they were, whatever a deposed leader or a lagging
  * follower sees. Once they are declared so, they commit nothing and send no map until they are restored.
+ * A bucket is not created while both nodes know a part of the log that the masters have lost.
  * Assumed: Raft commits no proposal of a master that is not the leader; random ids differ; a leader whose memory was
  * rolled back notices that it hears no node before it commits.
  *
@@ -20,6 +21,8 @@
  * fails: -DBREAK=ALARM_NOT_COMMITTED
  * fails: -DBREAK=NEW_LEADER_FORGETS
  * fails: -DBREAK=ANY_PEER_RELAYS
+ * fails: -DBREAK=CREATES_AT_ONCE
+ * fails: -DBREAK=CREATES_FROM_MEMORY    a limit: only a new leader waits for a node
  */
 #define INDEX_ONLY 1           /* rolled-back masters go on and pass the node's index */
 #define TERM_NUMBER 2          /* they count the same Raft terms again */
@@ -30,6 +33,8 @@
 #define ALARM_NOT_COMMITTED 7  /* a deposed leader or a follower believes what it sees */
 #define NEW_LEADER_FORGETS 8
 #define ANY_PEER_RELAYS 9
+#define CREATES_AT_ONCE 10
+#define CREATES_FROM_MEMORY 11 /* the copy has the memory of a leader that had admitted a node */
 #ifndef BREAK
 #define BREAK 0
 #endif
@@ -41,7 +46,7 @@
 /* The masters. Index 0 is the state that all begin with. */
 byte last, generation, term = 1, id = 1, floor;
 byte serial[ENTRIES + 1], id_at[ENTRIES + 1];
-bit is_declared;
+bit is_declared, has_admitted;
 
 /* The copy. The log up to its end is the one above. */
 bit has_copy, is_rolled_back, was_rolled_back, was_declared;
@@ -56,6 +61,7 @@ hidden byte i, terms;
 hidden byte is_found;
 
 #define IS_OLDER(n) (node[n].of_generation < generation)
+#define IS_LOST(n) (!IS_IN_LOG(n) && !IS_OLDER(n))
 #define IS_IN_LOG(n) (node[n].index <= last && serial[node[n].index] == node[n].serial_number)
 
 inline draw_id() {
@@ -66,6 +72,7 @@ inline draw_id() {
 inline elect() {
   elections++;
   term++;
+  has_admitted = 0;
   draw_id();
   is_declared = (is_declared && BREAK != NEW_LEADER_FORGETS)
 }
@@ -119,7 +126,8 @@ inline heartbeat(n) {
        node[n].index = last;
        node[n].term_id = id_at[last];
        node[n].serial_number = serial[last];
-       node[n].of_generation = generation
+       node[n].of_generation = generation;
+       has_admitted = 1
     :: else -> declare()
     fi
   }
@@ -172,6 +180,7 @@ end:
        if
        :: elect()
        :: BREAK != TERM_NUMBER && BREAK != TERM_HAS_NO_END -> /* with its memory; it hears no node for a while */
+          has_admitted = (has_admitted && BREAK == CREATES_FROM_MEMORY);
           if
           :: BREAK == ID_OUTLIVES_SILENCE -> id = copy_id
           :: else -> draw_id()
@@ -185,6 +194,9 @@ end:
        is_declared = 0;
        was_declared = 0;
        elect()
+     }
+  :: d_step { /* a bucket is created */
+       !is_declared && (has_admitted || BREAK == CREATES_AT_ONCE) -> assert(!IS_LOST(0) || !IS_LOST(1))
      }
   :: heartbeat(0)
   :: heartbeat(1)
