@@ -1,7 +1,7 @@
 # Exhaustive small models over the shipped cores. Allocation goes through heaps that can be put back.
 add_executable(catena-model main.c explore.c heap.c net.c plan.c seen.c chain_begin.c chain_check.c chain_client.c
-                            chain_master.c chain_model.c chain_node.c raft_check.c raft_model.c)
-target_link_libraries(catena-model PRIVATE catena_cn_core catena_chain_plan catena_raft catena_test_lib)
+                            chain_master.c chain_model.c chain_node.c raft_check.c raft_model.c restart_model.c)
+target_link_libraries(catena-model PRIVATE catena_cm_core catena_cn_core catena_chain_plan catena_raft catena_test_lib)
 target_link_options(catena-model PRIVATE -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc,--wrap=free)
 set_target_properties(catena-model PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
 
@@ -19,6 +19,8 @@ catena_model_test(chain_calm chain --scripts pg/cg --faults 0 --depth 200)
 catena_model_test(chain_network chain --scripts p/g --faults 2 --kinds delay,repeat,retry --depth 200)
 catena_model_test(chain_crash_of_two chain --scripts p/g --length 2 --faults 1 --kinds crash --depth 200)
 catena_model_test(chain_removal_of_two chain --scripts p/g --length 2 --faults 1 --kinds suspect --depth 200)
+catena_model_test(restart_incomplete restart --restarts 2 --writes 2 --depth 1000)
+catena_model_test(restart_three restart --restarts 3 --writes 3 --complete --depth 1000)
 # Joiners: the search begins where their stories begin.
 catena_model_test(chain_handover chain --scripts p/ --begin handover --faults 0 --depth 300)
 # Every state within so many choices.
@@ -43,6 +45,8 @@ catena_model_long(chain_crash chain --scripts p/gg --faults 1 --kinds crash,powe
 catena_model_long(chain_removal chain --scripts p/c --faults 1 --kinds suspect --depth 12)
 catena_model_long(raft_network raft --elected --faults 1 --kinds delay,repeat --proposals 1 --quanta 3 --depth 10)
 catena_model_long(chain_returned chain --scripts p/ --begin returned --faults 0 --depth 300)
+catena_model_long(restart_three_incomplete restart --restarts 3 --writes 3 --depth 1000)
+catena_model_long(restart_merged restart --restarts 5 --writes 3 --complete --depth 1000)
 catena_model_long(long_chain_removal chain --scripts p/g --faults 1 --kinds suspect --depth 300 --budget-seconds 240)
 catena_model_long(long_chain_crash chain --scripts p/gg --faults 1 --kinds crash,power --depth 16 --budget-seconds 240)
 catena_model_long(long_chain_handover chain --scripts p/g --begin handover --faults 0 --depth 300 --budget-seconds 240)

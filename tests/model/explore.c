@@ -174,7 +174,8 @@ static void search(const struct model *model, const struct explore_options *opti
         model->apply(frame->choices[frame->next++]);
         result->transitions++;
         uint64_t fingerprint = model->fingerprint();
-        if (seen_add(seen, fingerprint, options->depth - depth - 1))
+        uint32_t left = options->depth == EXPLORE_DEPTH_MAX ? 0 : options->depth - depth - 1;
+        if (seen_add(seen, fingerprint, left))
             arrive(model, options, fingerprint, result);
         else
             put_back(frame);

@@ -49,7 +49,7 @@ struct model {
 };
 
 struct explore_options {
-    uint32_t depth;
+    uint32_t depth; /* EXPLORE_DEPTH_MAX: no state is visited twice, so only "complete" counts */
     double budget_seconds; /* 0: none */
     uint64_t states_max;   /* the table's size */
     uint32_t ends; /* one in so many of the states at the depth limit gets a fair end (settled ones

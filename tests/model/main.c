@@ -8,6 +8,7 @@
 #include "tests/model/chain_model.h"
 #include "tests/model/plan.h"
 #include "tests/model/raft_model.h"
+#include "tests/model/restart_model.h"
 
 struct arguments {
     struct explore_options explore;
@@ -27,6 +28,7 @@ static int usage(void)
                 "[--lazy] [common]\n"
                 "       catena-model raft [--faults N] [--kinds LIST] [--proposals N] "
                 "[--quanta N] [--elected] [common]\n"
+                "       catena-model restart [--restarts N] [--writes N] [--complete] [common]\n"
                 "common: [--deepen N] [--ends N]  [--depth N] [--budget-seconds N] [--states-max "
                 "N] [--replay PATH] "
                 "[--finish] [--planted NAME]\n");
@@ -100,6 +102,8 @@ static bool take_flag(struct arguments *arguments, const char *name)
         chain_settings.is_any = true;
     else if (strcmp(name, "--elected") == 0)
         raft_settings.is_elected = true;
+    else if (strcmp(name, "--complete") == 0)
+        restart_settings.is_complete_only = true;
     else if (strcmp(name, "--finish") == 0)
         arguments->is_finished = true;
     else
@@ -134,6 +138,10 @@ static bool take_option(struct arguments *arguments, const char *name, const cha
         chain_settings.length = number;
     else if (strcmp(name, "--ticks") == 0)
         chain_settings.ticks = number;
+    else if (strcmp(name, "--restarts") == 0)
+        restart_settings.restarts = number;
+    else if (strcmp(name, "--writes") == 0 && number <= RESTART_WRITES_MAX)
+        restart_settings.writes = number;
     else if (strcmp(name, "--replay") == 0)
         arguments->replay = value;
     else if (strcmp(name, "--scripts") == 0)
@@ -248,6 +256,8 @@ int main(int argc, char **argv)
     }
     if (strcmp(argv[1], "raft") == 0)
         return run(&raft_model, &arguments);
+    if (strcmp(argv[1], "restart") == 0)
+        return run(&restart_model, &arguments);
     if (strcmp(argv[1], "plan") == 0)
         return run_plan(&arguments);
     if (strcmp(argv[1], "chain") == 0)
