@@ -249,7 +249,10 @@ void cn_leftovers_write(struct cn_core *core, struct kv_batch *batch)
             job->phase = CN_JOB_END;
         break;
     case CN_JOB_END:
-        cn_set_aside_finish(core, cn_chain_get(core, job->heir), aside, batch);
+        if (aside->copy.objects == 0) /* it stays DISCARDING, because it may have chunks */
+            job->to = 0;
+        else
+            cn_set_aside_finish(core, cn_chain_get(core, job->heir), aside, batch);
         end(core);
         break;
     case CN_JOB_DELETE:

@@ -5,6 +5,7 @@
 #include "chainnode/core/format/rows_codec.h"
 #include "chainnode/core/format/rows_sum.h"
 #include "chainnode/core/integrity/bad_chunks.h"
+#include "chainnode/core/replica/set_aside_table.h"
 #include "chainnode/core/resync/old_copy.h"
 #include "chainnode/core/state/effects.h"
 #include "chainnode/core/state/record_facts.h"
@@ -225,8 +226,8 @@ static bool has_chunk(struct cn_core *core, const struct cn_key *key)
 /* A set-aside job finds chunks missing that it moved before a crash. Recovery notices those that
  * are really gone. A split leaves a placeholder for a chunk that it cannot read, and the repair
  * fetches that from other nodes (R59). But an unreadable chunk may be the last copy, and may become
- * readable again, so it counts like an unreadable record. */
-static void take_chunk(struct cn_core *core, struct id128 upload, uint32_t index,
+ * readable again, so it counts like an unreadable record. False: a leftover has such a chunk. */
+static bool take_chunk(struct cn_core *core, struct id128 upload, uint32_t index,
                        struct kv_batch *batch)
 {
     struct cn_rescue_job *job = &CN_RESCUE(core)->job;
@@ -236,24 +237,45 @@ static void take_chunk(struct cn_core *core, struct id128 upload, uint32_t index
     enum err err = kv_get(&core->kv, CN_FAMILY_CHUNKS, cn_key_slice(&from), &chunk);
     if (job->is_merging && chunk == NULL && (err == ERR_OK || has_chunk(core, &to))) {
         note_error(core, err); /* the source has purged the chunks of objects that it has deleted */
-        return;
+        return true;
     }
     if (err == ERR_CORRUPT && !has_chunk(core, &to)) {
-        job->has_hidden |= job->kind == CN_JOB_SPLIT;
+        job->has_hidden |= job->kind != CN_JOB_SET_ASIDE;
         job->is_incomplete |= job->kind == CN_JOB_SET_ASIDE;
+        if (job->kind == CN_JOB_LEFTOVERS)
+            return false;
     }
     if (err == ERR_CORRUPT && job->kind == CN_JOB_SPLIT && cn_repair_is_on(core))
         chunk = buf_copy(cn_chunk_placeholder());
     if (chunk == NULL) {
         if (job->kind == CN_JOB_SPLIT || err != ERR_CORRUPT)
             note_error(core, err == ERR_OK && job->kind == CN_JOB_SPLIT ? ERR_CORRUPT : err);
-        return;
+        return true;
     }
     if (!slice_equal(buf_slice(chunk), cn_chunk_placeholder()) || !has_chunk(core, &to))
         kv_batch_put(batch, CN_FAMILY_CHUNKS, cn_key_slice(&to), slice_of(NULL, 0), chunk);
     if (job->kind == CN_JOB_SET_ASIDE)
         kv_batch_delete(batch, CN_FAMILY_CHUNKS, cn_key_slice(&from));
     buf_unref(chunk);
+    return true;
+}
+
+/* The source deletes what a copy has, and the next search skips it. So an object without all its
+ * chunks leaves the copy again. */
+static void take_back(struct cn_core *core, struct slice key, struct slice value,
+                      struct kv_batch *batch)
+{
+    struct cn_rescue_job *job = &CN_RESCUE(core)->job;
+    struct cn_set_aside *aside = map_get(&CN_RESCUE(core)->set_aside, job->to);
+    struct cn_object_row row;
+    job->upload = 0;
+    job->chunk = 0;
+    if (!cn_object_row_decode(value, &row))
+        return;
+    kv_batch_delete(batch, CN_FAMILY_OBJECTS, key);
+    aside->copy.objects--;
+    aside->copy.bytes -= row.size;
+    aside->copy.locked -= row.protection != 0 ? 1 : 0;
 }
 
 static bool take_chunks(struct cn_core *core, struct slice key, struct slice value, void *context)
@@ -271,7 +293,10 @@ static bool take_chunks(struct cn_core *core, struct slice key, struct slice val
         for (; job->chunk < reference.count; job->chunk++) {
             if (!has_room(work->batch, work->records++))
                 return false;
-            take_chunk(core, reference.upload, job->chunk, work->batch);
+            if (!take_chunk(core, reference.upload, job->chunk, work->batch)) {
+                take_back(core, key, value, work->batch);
+                return true;
+            }
         }
         job->upload++;
         job->chunk = 0;

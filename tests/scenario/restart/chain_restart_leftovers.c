@@ -349,22 +349,44 @@ END_TEST
 
 /* ---- records that cannot be read ---- */
 
-enum fault { HIDDEN, CORRUPT_BLOCK, CORRUPT_VALUE };
+enum fault { HIDDEN, CORRUPT_BLOCK, CORRUPT_VALUE, CORRUPT_CHUNK };
 
-/* At the last of the keys that the heir has lost. */
-static void break_leftover(uint32_t heir, enum fault fault)
+static unsigned last_lost_by(uint32_t heir)
 {
     unsigned last = KEYS - 1;
     while (world_chain_of(world, name_of("lost", last)) != heir)
         last--;
+    return last;
+}
+
+/* Of the object's one chunk in the parent. */
+static struct cn_key chunk_key(unsigned lost)
+{
+    struct cn_key key = cn_key_object(0, WORLD_BUCKET, slice_of_text(name_of("lost", lost)));
+    struct buf *record;
+    struct cn_object_row row;
+    ck_assert_int_eq(kv_get(&world->nodes[4].kv, CN_FAMILY_OBJECTS, cn_key_slice(&key), &record),
+                     ERR_OK);
+    ck_assert(cn_object_row_decode(buf_slice(record), &row));
+    buf_unref(record);
+    return cn_key_chunk(0, row.upload, 0);
+}
+
+static void break_leftover(uint32_t heir, enum fault fault)
+{
+    unsigned last = last_lost_by(heir);
     struct cn_key key = cn_key_object(0, WORLD_BUCKET, slice_of_text(name_of("lost", last)));
     struct kv_memory *store = world->nodes[4].store;
     world->are_disks_broken = true;
-    if (fault == CORRUPT_VALUE)
+    if (fault == CORRUPT_CHUNK) {
+        key = chunk_key(last);
+        ck_assert(kv_memory_damage(store, CN_FAMILY_CHUNKS, cn_key_slice(&key)));
+    } else if (fault == CORRUPT_VALUE) {
         ck_assert(kv_memory_damage(store, CN_FAMILY_OBJECTS, cn_key_slice(&key)));
-    else
+    } else {
         kv_memory_cut(store, CN_FAMILY_OBJECTS, cn_key_slice(&key),
                       fault == HIDDEN ? ERR_OK : ERR_CORRUPT);
+    }
 }
 
 /* The chain's one unreadable copy on node 4; number 0 if it has none. */
@@ -454,6 +476,31 @@ START_TEST(an_operator_can_give_up_the_corrupt_leftovers_of_a_stale_parent)
 }
 END_TEST
 
+START_TEST(a_leftover_with_a_corrupt_chunk_is_set_aside_when_the_chunk_returns)
+{
+    leave_stale_parent();
+    struct cn_key key = chunk_key(last_lost_by(1));
+    struct buf *chunk;
+    ck_assert_int_eq(kv_get(&world->nodes[4].kv, CN_FAMILY_CHUNKS, cn_key_slice(&key), &chunk),
+                     ERR_OK);
+    for (unsigned i = 0; i < 3; i++) {
+        return_blocked(CORRUPT_CHUNK, 4);
+        ck_assert_uint_eq(count_set_aside(4, 1), keys_of("lost", 1) - 1);
+        world_crash(world, 4, SIZE_MAX);
+    }
+    struct kv_batch *batch = kv_batch_new();
+    kv_batch_put(batch, CN_FAMILY_CHUNKS, cn_key_slice(&key), slice_of(NULL, 0), chunk);
+    ck_assert_int_eq(kv_memory_apply(world->nodes[4].store, batch), ERR_OK);
+    kv_memory_sync(world->nodes[4].store);
+    kv_batch_free(batch);
+    buf_unref(chunk);
+    start_again(4);
+    join(0, "3", 4);
+    ck_assert_uint_eq(count_set_aside(4, 1), keys_of("lost", 1));
+    ck_assert_uint_eq(cn_set_aside_summary(world->nodes[4].core).undecided, 2);
+}
+END_TEST
+
 START_TEST(a_head_with_a_corrupt_leftover_rests_until_it_is_given_up)
 {
     /* So large that the head can read the records without their values. */
@@ -501,6 +548,7 @@ int main(void)
         a_stale_parent_that_hides_leftovers_is_not_resynced,
         a_stale_parent_with_a_corrupt_block_is_not_deleted,
         an_operator_can_give_up_the_corrupt_leftovers_of_a_stale_parent,
+        a_leftover_with_a_corrupt_chunk_is_set_aside_when_the_chunk_returns,
         a_head_with_a_corrupt_leftover_rests_until_it_is_given_up,
     };
     return fixture_run("chain_restart_leftovers", tests, ARRAY_COUNT(tests), put_keys);
