@@ -270,17 +270,11 @@ static enum err trim_log(struct replica *replica, const struct log *log)
 /* ---- marking ---- */
 
 /* A resync replaces it. If an operator restarts the chain from it instead, it has given up what it
- * lacks, and counts the rest (R64). */
+ * lacks, and counts the rest (R64). Deleted leftovers of a split may be back, so it is not marked
+ * as pruned (R50). */
 static enum err mark_incomplete(struct replica *replica, const struct log *log)
 {
-    struct cn_sum_row before = {0};
-    struct buf *record;
-    enum err err = get_meta(replica, cn_key_sum(replica->chain), &record);
-    if (record != NULL)
-        (void)cn_sum_row_decode(buf_slice(record), &before);
-    buf_unref(record);
-    if (err == ERR_OK)
-        err = trim_log(replica, log);
+    enum err err = trim_log(replica, log);
     replica->state.is_complete = false;
     replica->state.is_syncing = true;
     replica->state.trust.is_resumable = false;
@@ -291,8 +285,7 @@ static enum err mark_incomplete(struct replica *replica, const struct log *log)
                                         .epoch = replica->state.epoch,
                                         .is_relative = true,
                                         .is_loss_accepted = true,
-                                        .is_prefix = replica->is_prefix,
-                                        .pruned = before.pruned});
+                                        .is_prefix = replica->is_prefix});
     return err;
 }
 

@@ -485,6 +485,26 @@ START_TEST(all_sessions_of_a_replica_expire_if_some_are_lost)
 }
 END_TEST
 
+START_TEST(an_incomplete_replica_may_have_leftovers_of_a_split_again)
+{
+    set_up();
+    struct cn_state_row state = state_of(0);
+    struct cn_sum_row sum;
+    ck_assert_int_eq(cn_sum_row_get(&kv, 0, &state, &sum), ERR_OK);
+    sum.pruned = 1;
+    struct kv_batch *batch = kv_batch_new();
+    cn_sum_row_put(batch, 0, &sum);
+    write_and_flush(batch);
+    corrupt_file("MANIFEST-*");
+    lose("objects", 2);
+    ck_assert_uint_eq(recover(REBUILD_IF_DUE).incomplete_count, 1);
+    state = state_of(0);
+    ck_assert_int_eq(cn_sum_row_get(&kv, 0, &state, &sum), ERR_OK);
+    ck_assert_uint_eq(sum.pruned, 0);
+    tear_down();
+}
+END_TEST
+
 SUITE_MAIN("recovery", a_guessed_list_of_files_counts_as_far_as_the_checksums_confirm_it,
            a_manifest_that_has_lost_whole_records_is_recovered,
            a_crash_in_a_flush_costs_nothing_even_without_a_checksum,
@@ -499,4 +519,5 @@ SUITE_MAIN("recovery", a_guessed_list_of_files_counts_as_far_as_the_checksums_co
            a_replica_without_its_state_is_a_prefix_only_if_its_objects_are_spared,
            an_incomplete_replica_is_a_prefix_only_if_its_checksum_confirms_it,
            records_whose_entry_in_meta_is_lost_get_a_new_one,
-           all_sessions_of_a_replica_expire_if_some_are_lost)
+           all_sessions_of_a_replica_expire_if_some_are_lost,
+           an_incomplete_replica_may_have_leftovers_of_a_split_again)
