@@ -347,6 +347,45 @@ START_TEST(the_head_does_not_rest_between_its_heirs)
 }
 END_TEST
 
+/* Node 3 misses the splits that make chains 1 and 3, and makes its replica of chain 1 from its
+ * stale one of chain 0. That replica has no key of chain 3 until the catch-up brings the leftovers.
+ */
+START_TEST(a_new_head_deletes_the_leftovers_that_its_catch_up_has_brought)
+{
+    world_restart(world, 3);
+    join(0, "1", 3);
+    world_advance(world, SETTLE_US);
+    world_crash(world, 3, SIZE_MAX);
+    reconfigure("1");
+    ck_assert(world_split_now(world));
+    for (unsigned i = 0; i < KEYS; i++) {
+        put(name_of("old", i), "y");
+        put(name_of("lost", i), "y");
+    }
+    ck_assert(world_split_now(world));
+    ck_assert(world_split_now(world));
+    world_crash(world, 2, SIZE_MAX);
+    world_row_push(world, 3, "2", 0);
+    world_restart(world, 3);
+    world_row_push(world, 1, "1", 3);
+    world_push_all(world);
+    world_advance(world, PRUNE_US);
+    ck_assert(world->rows[1].is_synced);
+    ck_assert_uint_eq(world->nodes[3].core->resyncs[WIRE_RESYNC_RETURNED], 1);
+    size_t own = keys_of("old", 1) + keys_of("lost", 1);
+    ck_assert_uint_gt(world_rows(world, 3, CN_FAMILY_OBJECTS, 1), own);
+    world_row_push(world, 1, "13", 0);
+    world_advance(world, SETTLE_US);
+    world_crash(world, 3, SIZE_MAX);
+    world_restart(world, 3);
+    world_row_push(world, 1, "3", 0);
+    world_row_push(world, 3, "1", 0);
+    world_push_all(world);
+    world_advance(world, PRUNE_US);
+    ck_assert_uint_eq(world_rows(world, 3, CN_FAMILY_OBJECTS, 1), own);
+}
+END_TEST
+
 /* ---- records that cannot be read ---- */
 
 enum fault { HIDDEN, CORRUPT_BLOCK, CORRUPT_VALUE, CORRUPT_CHUNK };
@@ -545,6 +584,7 @@ int main(void)
         a_restart_from_before_the_split_loses_no_leftovers,
         the_keys_of_a_grandchild_are_kept_and_set_aside_too,
         the_head_does_not_rest_between_its_heirs,
+        a_new_head_deletes_the_leftovers_that_its_catch_up_has_brought,
         a_stale_parent_that_hides_leftovers_is_not_resynced,
         a_stale_parent_with_a_corrupt_block_is_not_deleted,
         an_operator_can_give_up_the_corrupt_leftovers_of_a_stale_parent,
