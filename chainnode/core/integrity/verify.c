@@ -426,6 +426,19 @@ static enum err pass_gap(struct cn_verifier *verifier, unsigned family)
     return ERR_OK;
 }
 
+/* R64: without a replica checksum, this scan would become one, and nothing else would show that the
+ * store has ended it early. That is no gap, because the records of a gap would be given up. */
+static void check_end(struct cn_verifier *verifier, unsigned family)
+{
+    const struct cn_verified *result = &verifier->result;
+    struct cn_key to = end_of_chain(verifier);
+    if (verifier->walk == WALK_FIRST && cn_is_summed(family) && result->has_chain &&
+        !result->is_syncing && (!result->has_kept || result->is_kept_relative) &&
+        kv_gap_is_hidden(&verifier->kv, family, kv_gap_key_slice(&verifier->next),
+                         cn_key_slice(&to)))
+        note_damage(verifier, family, slice_of(NULL, 0));
+}
+
 enum err cn_verifier_step(struct cn_verifier *verifier, uint32_t rows_max, bool *ret_done)
 {
     enum err err = verifier->err;
@@ -435,14 +448,16 @@ enum err cn_verifier_step(struct cn_verifier *verifier, uint32_t rows_max, bool 
         unsigned family = verifier->order[verifier->step];
         struct slice key;
         struct slice value;
-        if (kv_iterator_next(&verifier->kv, verifier->rows, &key, &value))
+        if (kv_iterator_next(&verifier->kv, verifier->rows, &key, &value)) {
             take_row(verifier, family, key, value);
-        else if (kv_iterator_pass_damaged(&verifier->kv, verifier->rows, &key))
+        } else if (kv_iterator_pass_damaged(&verifier->kv, verifier->rows, &key)) {
             take_unreadable(verifier, family, key);
-        else if ((err = kv_iterator_err(&verifier->kv, verifier->rows)) == ERR_CORRUPT)
+        } else if ((err = kv_iterator_err(&verifier->kv, verifier->rows)) == ERR_CORRUPT) {
             err = pass_gap(verifier, family);
-        else if (err == ERR_OK)
+        } else if (err == ERR_OK) {
+            check_end(verifier, family);
             end_family(verifier);
+        }
         err = err == ERR_OK ? verifier->err : err;
     }
     if (err == ERR_OK)

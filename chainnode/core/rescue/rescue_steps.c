@@ -162,6 +162,9 @@ enum err cn_walk_readable(struct cn_core *core, uint32_t chain, struct cn_walk *
     memcpy(next.bytes, walk->cursor->bytes, next.length);
     for (unsigned gaps = 0;; gaps++) {
         enum err err = walk_to_gap(core, walk, &next, end);
+        if (err == ERR_OK && walk->checks_end && !walk->is_stopped &&
+            kv_gap_is_hidden(&core->kv, walk->family, kv_gap_key_slice(&next), end))
+            walk->has_skipped = true;
         if (err != ERR_CORRUPT)
             return err;
         walk->has_skipped = true;
@@ -179,7 +182,11 @@ static bool walk(struct cn_core *core, uint32_t chain, unsigned family, cn_walk_
                  void *context)
 {
     struct cn_rescue_job *job = &CN_RESCUE(core)->job;
+    const struct cn_chain *source = chain == job->from ? cn_chain_get(core, chain) : NULL;
+    /* No replica checksum says how many records there are. One that serves may gain some. */
+    bool is_uncounted = source != NULL && source->content.is_relative && !cn_is_serving(source);
     struct cn_walk records = {.family = family,
+                              .checks_end = is_uncounted && cn_is_summed(family),
                               .cursor = &job->cursor,
                               .take = take,
                               .context = context,

@@ -16,6 +16,7 @@ struct cn_walk {
     cn_walk_take take;
     void *context;
     bool takes_corrupt; /* `take` also gets the keys of corrupt values, with an empty value */
+    bool checks_end;    /* an early end without an error counts as skipping (kv_gap_is_hidden) */
     bool is_stopped;    /* by `take` */
     bool has_skipped;   /* something could not be read */
 };

@@ -1,4 +1,5 @@
 /* What a node refuses of an operator who reads, recovers or discards a set-aside copy (R62). */
+#include "chainnode/core/format/rows_sum.h"
 #include "tests/scenario/chain/lib/set_aside_copy.h"
 
 enum { SETTLE_US = 1000000, STEP_US = 1000 };
@@ -198,6 +199,18 @@ START_TEST(records_that_the_store_hides_are_set_aside_when_they_can_be_read_agai
 }
 END_TEST
 
+START_TEST(hidden_records_are_noticed_without_a_replica_checksum)
+{
+    struct cn_key key = cn_key_sum(0);
+    struct kv_batch *batch = kv_batch_new();
+    kv_batch_delete(batch, CN_FAMILY_META, cn_key_slice(&key));
+    ck_assert_int_eq(kv_memory_apply(world->nodes[1].store, batch), ERR_OK);
+    kv_batch_free(batch);
+    return_with_hidden_records();
+    assert_stopped_at_hidden_records();
+}
+END_TEST
+
 START_TEST(an_operator_can_give_up_records_that_stay_hidden)
 {
     return_with_hidden_records();
@@ -271,6 +284,7 @@ int main(void)
         an_unreadable_chunk_is_set_aside_when_it_can_be_read_again,
         an_operator_can_give_up_a_chunk_that_stays_unreadable,
         records_that_the_store_hides_are_set_aside_when_they_can_be_read_again,
+        hidden_records_are_noticed_without_a_replica_checksum,
         an_operator_can_give_up_records_that_stay_hidden,
         a_copy_with_a_record_that_cannot_be_decoded_is_never_recovered,
         an_unreadable_copy_is_not_discarded_while_any_bucket_has_object_lock,

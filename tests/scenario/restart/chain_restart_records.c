@@ -158,6 +158,34 @@ START_TEST(a_key_is_not_called_absent_before_its_object_is_mended)
 }
 END_TEST
 
+/* R64. A resync would leave out objects that were written after the restart. */
+START_TEST(a_scan_that_ends_early_does_not_become_the_replica_checksum)
+{
+    reconfigure("1");
+    put("a", "1");
+    world->nodes[2].is_verifier_held = true;
+    restart_from_half_a_resync(WORLD_BUCKET);
+    put("b", "2");
+    put("c", "2");
+    struct cn_key hidden = cn_key_object(0, WORLD_BUCKET, slice_of_text("b"));
+    kv_memory_cut(world->nodes[2].store, CN_FAMILY_OBJECTS, cn_key_slice(&hidden), ERR_OK);
+    world_crash(world, 2, SIZE_MAX);
+    world_restart(world, 2);
+    world->nodes[2].is_verifier_held = false;
+    reconfigure("2");
+    world_advance(world, REPAIR_US);
+    world_row_push(world, 0, "2", 3);
+    world_advance(world, REPAIR_US);
+    ck_assert(!world->rows[0].is_synced);
+    assert_shows("b", "2");
+    kv_memory_mend(world->nodes[2].store);
+    world_advance(world, 25 * REPAIR_US);
+    ck_assert(world->rows[0].is_synced);
+    ck_assert_uint_eq(world_rows(world, 3, CN_FAMILY_OBJECTS, 0),
+                      world_rows(world, 2, CN_FAMILY_OBJECTS, 0));
+}
+END_TEST
+
 static void lose_a_record_of_the_only_replica(void)
 {
     put_many(4, "1");
@@ -411,6 +439,7 @@ int main(void)
         many_lone_records_cost_no_more_verifications_than_a_few,
         no_snapshot_is_cut_before_the_records_agree,
         a_key_is_not_called_absent_before_its_object_is_mended,
+        a_scan_that_ends_early_does_not_become_the_replica_checksum,
         a_node_that_misses_the_epoch_of_its_restart_gives_up_its_lost_records,
         a_restart_that_a_restore_has_recorded_gives_up_nothing,
         a_snapshot_whose_position_the_new_history_uses_again_stays_damaged,
