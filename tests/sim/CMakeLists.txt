@@ -77,6 +77,9 @@ set_tests_properties(sim_splits_3212205397 PROPERTIES TIMEOUT 120 LABELS sim)
 # The end of an earlier reboot falls into the final one, and must not start a node of that host.
 add_test(NAME sim_reboot_3212205665 COMMAND catena-sim --seed 3212205665 --events restart-from,drain --splits)
 set_tests_properties(sim_reboot_3212205665 PROPERTIES TIMEOUT 120 LABELS sim)
+# A stale parent from before the split has an old value of a key whose last value its node has set aside.
+add_test(NAME sim_leftovers_3412200648 COMMAND catena-sim --seed 3412200648 --events restart-from,drain --splits)
+set_tests_properties(sim_leftovers_3412200648 PROPERTIES TIMEOUT 120 LABELS sim)
 # A hanging disk gets the fragments of a cancelled move only after the deletion of their slot was ordered.
 add_test(NAME sim_drains_3212205712 COMMAND catena-sim --seed 3212205712 --splits --drains --topic transactions
                                             --events restore,rollback,upgrade,recreate,corruption)

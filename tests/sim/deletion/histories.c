@@ -127,16 +127,27 @@ void histories_observe_batch(const struct sim_process *node, const struct kv_bat
 
 /* ---- questions ---- */
 
-/* The last entry before `epoch` of the history with which the restart began. */
-static struct origin last_before(uint32_t chain, const struct restart *restart, uint64_t epoch)
+/* The last entry before `epoch` of the history that ends at `last`. */
+static struct origin rewind_to(uint32_t chain, struct origin last, uint64_t epoch)
 {
-    const struct origin *start = map_get(&all.starts, key_of(restart->chain, restart->epoch));
-    struct origin last = start != NULL ? *start : restart->position;
     while (last.epoch >= epoch) {
         const struct branch *branch = branch_of(chain, last.epoch);
         last = branch != NULL ? branch->previous : (struct origin){0};
     }
     return last;
+}
+
+/* The last entry before `epoch` of the history with which the restart began. */
+static struct origin last_before(uint32_t chain, const struct restart *restart, uint64_t epoch)
+{
+    const struct origin *start = map_get(&all.starts, key_of(restart->chain, restart->epoch));
+    return rewind_to(chain, start != NULL ? *start : restart->position, epoch);
+}
+
+bool histories_include(uint32_t chain, struct origin last, struct origin version)
+{
+    last = rewind_to(chain, last, version.epoch + 1);
+    return last.epoch == version.epoch && last.lsn >= version.lsn;
 }
 
 /* Whether `later` goes on from `restart`. The next restart after that one has `next_epoch`. */

@@ -11,6 +11,8 @@ void histories_init(void);
 void histories_release(void);
 void histories_observe_batch(const struct sim_process *node, const struct kv_batch *batch);
 
+/* Whether the history that ends at `last` has the entry `version`. */
+bool histories_include(uint32_t chain, struct origin last, struct origin version);
 /* Whether the chain has committed `version` at some time, and may lack it after the restart
  * `latest`. `own` is the last restart after which the copy with that version had a role, or NULL.
  */

@@ -9,8 +9,10 @@
 #include "chainnode/core/format/rows_codec.h"
 #include "chainnode/core/format/rows_multi.h"
 #include "chainnode/core/format/rows_version.h"
+#include "chainnode/core/replica/set_aside_table.h"
 #include "chainnode/core/types/spaces.h"
 #include "tests/sim/check/restarts.h"
+#include "tests/sim/deletion/histories.h"
 
 /* A head has admitted the entries after `lsn` in this epoch, and knowing of these restarts. */
 struct head {
@@ -19,9 +21,16 @@ struct head {
     uint64_t lsn;
 };
 
+/* The last complete replica of a chain that a node has begun to set aside. */
+struct moved {
+    uint64_t restart_epoch;
+    struct origin position;
+};
+
 static struct {
     struct map set_aside; /* the objects that some node has ever set aside, by hash */
     struct head heads[SIM_NODES_MAX + 1][SIM_CHAINS_MAX];
+    struct moved moved[SIM_NODES_MAX + 1][SIM_CHAINS_MAX];
     uint64_t epochs[SIM_CHAINS_MAX];
     uint64_t older_us[SIM_CHAINS_MAX]; /* when the chain was last seen in an older epoch */
     uint64_t seen_us;
@@ -73,11 +82,40 @@ static void observe_chains(const struct sim_process *node)
     all.seen_us = node->world->now_us;
 }
 
+/* The batch that first stores a set-aside copy also marks its replica as incomplete. */
+static void observe_copy(const struct sim_process *node, const struct kv_batch *batch,
+                         uint32_t number)
+{
+    struct kv_memory *disk = disk_preview(sim_node_disk(node));
+    struct kv_memory *later = kv_memory_clone(disk);
+    const struct kv before = kv_memory_interface(disk);
+    const struct kv after = kv_memory_interface(later);
+    struct cn_set_aside aside;
+    if (kv_memory_apply(later, batch) == ERR_OK &&
+        cn_set_aside_stored_get(&after, number, &aside) == ERR_OK &&
+        aside.copy.state == WIRE_COPY_MOVING && aside.copy.chain < SIM_CHAINS_MAX) {
+        struct cn_key key = cn_key_state(aside.copy.chain);
+        struct buf *value = NULL;
+        struct cn_state_row state;
+        (void)kv_get(&before, CN_FAMILY_META, cn_key_slice(&key), &value);
+        if (value != NULL && cn_state_row_decode(buf_slice(value), &state) && state.is_complete &&
+            !state.is_syncing)
+            all.moved[node->id][aside.copy.chain] =
+                (struct moved){aside.copy.restart.epoch, state.committed};
+        buf_unref(value);
+    }
+    kv_memory_free(later);
+    kv_memory_free(disk);
+}
+
 void leftovers_observe_batch(const struct sim_process *node, const struct kv_batch *batch)
 {
     observe_chains(node);
     for (size_t i = 0; i < batch->count; i++) {
         const struct kv_op *op = &batch->ops[i];
+        if (op->kind == KV_OP_PUT && op->family == CN_FAMILY_META &&
+            op->key.length == 2 + sizeof(uint32_t) && memcmp(op->key.data, "a/", 2) == 0)
+            observe_copy(node, batch, bytes_get_u32(op->key.data + 2));
         struct cn_multi_key key;
         if (op->kind != KV_OP_PUT || op->family != CN_FAMILY_OBJECTS ||
             bytes_get_u32(op->key.data) < CN_SET_ASIDE_FIRST || !cn_multi_key_decode(op->key, &key))
@@ -145,6 +183,16 @@ static bool is_in_child(const struct deleted_record *deleted, uint32_t heir)
     return is_there;
 }
 
+/* A stale replica from before the split has records that the chain replaced or deleted long ago.
+ * The node has set aside a later state of those keys, from a complete replica of the heir. */
+static bool is_superseded(const struct deleted_record *deleted, uint32_t heir,
+                          const struct restart *restart, struct origin version)
+{
+    const struct moved *moved = &all.moved[deleted->node->id][heir];
+    return !deleted->follows_log && moved->restart_epoch == restart->epoch &&
+           histories_include(heir, moved->position, version);
+}
+
 /* A restart without a position loses everything, except what the chosen node had. */
 static bool has_lost(const struct restart *restart, const struct deleted_record *deleted,
                      struct origin version)
@@ -172,6 +220,7 @@ enum leftover leftovers_judge(const struct deleted_record *deleted)
         return LEFTOVER_NOT_LOST;
     struct origin made = object.kind != 0 ? object.made : object.version;
     bool is_saved = map_get(&all.set_aside, hash_of(name.bucket, name.name, made)) != NULL ||
-                    is_in_child(deleted, heir);
+                    is_in_child(deleted, heir) ||
+                    is_superseded(deleted, heir, restart, object.version);
     return is_saved ? LEFTOVER_SAVED : LEFTOVER_DESTROYED;
 }
