@@ -90,6 +90,10 @@ set_tests_properties(sim_fence_3212206220 PROPERTIES TIMEOUT 120 LABELS sim)
 # A split is due while a new leader has not applied its log, and so shows no chains.
 add_test(NAME sim_splits_3212006210 COMMAND catena-sim --seed 3212006210 --events upgrade,split,drain --coding --stops)
 set_tests_properties(sim_splits_3212006210 PROPERTIES TIMEOUT 120 LABELS sim)
+# A chain is restarted from an incomplete replica, and again from that one before it has got an entry.
+add_test(NAME sim_restarts_3412200692 COMMAND catena-sim --seed 3412200692 --events restart-from,split --splits
+                                              --bad-reads)
+set_tests_properties(sim_restarts_3412200692 PROPERTIES TIMEOUT 120 LABELS sim)
 # Promise 11: full links cost no replica.
 add_test(NAME sim_overload COMMAND catena-sim --overload --seed 1 --worlds 12)
 set_tests_properties(sim_overload PROPERTIES TIMEOUT 300 LABELS sim COST 500)

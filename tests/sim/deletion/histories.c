@@ -14,16 +14,24 @@ struct branch {
     uint64_t committed;     /* the highest lsn that a replica has committed */
 };
 
-/* Both by chain and epoch. */
+/* The first replica after a restart. */
+struct start {
+    struct origin position;
+    uint64_t former; /* the epoch of the last restart after which its node was a member, or 0 */
+};
+
+/* The maps are by chain and epoch. */
 static struct {
     struct map branches;
-    struct map starts; /* struct origin: where the first replica after that restart stood */
+    struct map starts;
+    uint64_t former[SIM_NODES_MAX + 1][SIM_CHAINS_MAX];
 } all;
 
 void histories_init(void)
 {
     map_init(&all.branches);
     map_init(&all.starts);
+    memset(all.former, 0, sizeof all.former);
 }
 
 static void free_all(struct map *map)
@@ -56,6 +64,11 @@ static struct branch *branch_of(uint32_t chain, uint64_t epoch)
     return NULL;
 }
 
+static const struct start *start_of(const struct restart *restart)
+{
+    return map_get(&all.starts, key_of(restart->chain, restart->epoch));
+}
+
 /* ---- observing ---- */
 
 static void observe_entry(const struct kv_op *put)
@@ -84,17 +97,20 @@ static void note_committed(uint32_t chain, struct origin last)
 }
 
 /* That need not be the position in the order: the old replicas may go on instead (R28). */
-static void note_start(uint32_t chain, const struct cn_chain_view *view)
+static void note_start(uint32_t node, uint32_t chain, const struct cn_chain_view *view)
 {
     const struct restart *latest = NULL;
     uint32_t cursor = 0;
     for (const struct restart *restart; (restart = restarts_next_of_chain(chain, &cursor)) != NULL;)
         latest = restart->epoch <= view->epoch ? restart : latest;
-    if (latest == NULL || map_get(&all.starts, key_of(latest->chain, latest->epoch)) != NULL)
+    if (latest == NULL)
         return;
-    struct origin *start = mem_alloc(sizeof *start);
-    *start = view->applied;
-    (void)map_put(&all.starts, key_of(latest->chain, latest->epoch), start);
+    if (start_of(latest) == NULL) {
+        struct start *start = mem_alloc(sizeof *start);
+        *start = (struct start){view->applied, all.former[node][chain]};
+        (void)map_put(&all.starts, key_of(latest->chain, latest->epoch), start);
+    }
+    all.former[node][chain] = latest->epoch;
 }
 
 /* Only a member counts: a stale replica also applies entries that were never committed. */
@@ -111,7 +127,7 @@ static void observe_state(const struct sim_process *node, const struct kv_op *pu
         view.role == CN_ROLE_JOINER)
         return;
     note_committed(chain, state.committed);
-    note_start(chain, &view);
+    note_start(node->id, chain, &view);
 }
 
 void histories_observe_batch(const struct sim_process *node, const struct kv_batch *batch)
@@ -140,8 +156,8 @@ static struct origin rewind_to(uint32_t chain, struct origin last, uint64_t epoc
 /* The last entry before `epoch` of the history with which the restart began. */
 static struct origin last_before(uint32_t chain, const struct restart *restart, uint64_t epoch)
 {
-    const struct origin *start = map_get(&all.starts, key_of(restart->chain, restart->epoch));
-    return rewind_to(chain, start != NULL ? *start : restart->position, epoch);
+    const struct start *start = start_of(restart);
+    return rewind_to(chain, start != NULL ? start->position : restart->position, epoch);
 }
 
 bool histories_include(uint32_t chain, struct origin last, struct origin version)
@@ -150,12 +166,33 @@ bool histories_include(uint32_t chain, struct origin last, struct origin version
     return last.epoch == version.epoch && last.lsn >= version.lsn;
 }
 
-/* Whether `later` goes on from `restart`. The next restart after that one has `next_epoch`. */
-static bool descends_from(uint32_t chain, const struct restart *later,
-                          const struct restart *restart, uint64_t next_epoch)
+/* Whether `later` began with a complete replica of `restart` that had got no entry since. */
+static bool repeats(const struct restart *later, const struct restart *restart)
 {
-    return later == restart || (later != NULL && later->epoch > restart->epoch &&
-                                last_before(chain, later, next_epoch).epoch >= restart->epoch);
+    const struct start *first = start_of(restart);
+    const struct start *second = start_of(later);
+    return first != NULL && second != NULL && second->former == restart->epoch &&
+           !origin_is_none(later->position) &&
+           origin_compare(second->position, first->position) == 0;
+}
+
+/* Whether `later` goes on from `restart`. Only entries show that, so the restarts that repeat it
+ * stand for it. */
+static bool descends_from(uint32_t chain, const struct restart *later,
+                          const struct restart *restart)
+{
+    uint32_t cursor = 0;
+    const struct restart *next = restarts_next_of_chain(chain, &cursor);
+    for (const struct restart *each; later != NULL && (each = next) != NULL && each <= later;) {
+        next = restarts_next_of_chain(chain, &cursor);
+        if (each != restart && !repeats(each, restart))
+            continue;
+        restart = each;
+        if (each == later ||
+            last_before(chain, later, next != NULL ? next->epoch : UINT64_MAX).epoch >= each->epoch)
+            return true;
+    }
+    return false;
 }
 
 bool histories_have_lost(uint32_t chain, struct origin version, const struct restart *own,
@@ -168,18 +205,15 @@ bool histories_have_lost(uint32_t chain, struct origin version, const struct res
     bool is_from_incomplete = false;
     bool has_missed_incomplete = false;
     uint32_t cursor = 0;
-    const struct restart *next = restarts_next_of_chain(chain, &cursor);
-    for (const struct restart *restart; (restart = next) != NULL && restart <= latest;) {
-        next = restarts_next_of_chain(chain, &cursor);
-        uint64_t next_epoch = next != NULL ? next->epoch : UINT64_MAX;
+    const struct restart *restart;
+    while ((restart = restarts_next_of_chain(chain, &cursor)) != NULL && restart <= latest) {
         if (restart->epoch <= version.epoch)
             continue;
         if (!restart->is_remembered)
             return false;
-        if (origin_is_none(restart->position) &&
-            descends_from(chain, latest, restart, next_epoch)) {
+        if (origin_is_none(restart->position) && descends_from(chain, latest, restart)) {
             is_from_incomplete = true;
-            has_missed_incomplete |= !descends_from(chain, own, restart, next_epoch);
+            has_missed_incomplete |= !descends_from(chain, own, restart);
         }
     }
     if (is_from_incomplete)
