@@ -191,8 +191,9 @@ void cm_rescue_print(const struct cm_core *core, struct text *text)
                 "a stale copy cannot be split or set aside, and its chain waits; free disk space");
     print_nodes(
         core, text, is_unreadable,
-        "a copy that is being set aside is corrupt, and keeps the node out of its chain; run "
-        "catena admin recover, then catena admin discard --force");
+        "a set-aside copy has unreadable records, and a stale replica that still holds them cannot "
+        "rejoin; restart the node to try the reads again, or run catena admin recover, then "
+        "catena admin discard --force");
     print_nodes(core, text, awaits_child,
                 "a stale replica has keys of a chain that was split off and has no live replica, "
                 "and cannot rejoin; start that chain's nodes, or see catena admin "

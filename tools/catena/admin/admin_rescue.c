@@ -325,9 +325,10 @@ enum cli_exit admin_recover_run(struct cli *cli)
     exit = interrupt_seen() ? CLI_INTERRUPTED : exit;
     print_total(&recovery, &copies, exit);
     if (exit == CLI_CORRUPT && recovery.has_unreadable && !recovery.is_dry_run && !cli->is_json)
-        cli_note(cli, "a copy with unreadable records keeps its node out of the chain. When all "
-                      "that can be read is recovered, give up the rest: catena admin discard "
-                      "CHAIN --yes --force");
+        cli_note(cli, "a copy has unreadable records, and a stale replica that still holds them "
+                      "cannot rejoin. Restarting the node tries the reads again. When all that "
+                      "can be read is recovered, give up the rest: catena admin discard CHAIN "
+                      "--yes --force");
     release_planned(&recovery.planned);
     catena_copies_release(&copies);
     return exit;
