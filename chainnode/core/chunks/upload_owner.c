@@ -16,6 +16,8 @@ struct search {
     struct cn_reference wanted;
     struct cn_owner *owner;
     unsigned records; /* read so far */
+    bool is_certain;  /* a record refers to the upload, and is not merely unreadable */
+    enum err err;
 };
 
 static void describe(const struct kv_scan *record, struct cn_owner *owner)
@@ -40,48 +42,62 @@ static bool includes(struct cn_references *references, struct cn_reference wante
 }
 
 /* Both bounds are included. */
-static bool may_be_in(struct cn_core *core, unsigned family, struct cn_key first,
-                      struct cn_key last, struct search *search)
+static bool may_be_in(const struct kv *kv, unsigned family, struct cn_key first, struct cn_key last,
+                      struct search *search)
 {
     uint8_t end[sizeof last.bytes + 1] = {0};
     memcpy(end, last.bytes, last.length);
     struct kv_scan records =
-        kv_scan_heads(&core->kv, family, cn_key_slice(&first), slice_of(end, last.length + 1));
+        kv_scan_heads(kv, family, cn_key_slice(&first), slice_of(end, last.length + 1));
     bool is_found = false;
     for (unsigned i = 0; i < RECORDS_MAX && !is_found && kv_scan_next(&records); i++) {
         struct cn_references references;
-        is_found = !cn_references_of_record(family, records.key, records.value, &references) ||
-                   includes(&references, search->wanted) || references.is_corrupt;
+        bool is_decoded = cn_references_of_record(family, records.key, records.value, &references);
+        search->is_certain = is_decoded && includes(&references, search->wanted);
+        is_found = search->is_certain || !is_decoded || references.is_corrupt;
         search->records++;
     }
     if (is_found && family == CN_FAMILY_OBJECTS)
         describe(&records, search->owner);
-    enum err err = kv_scan_end(&records);
-    if (err != ERR_OK && err != ERR_CORRUPT)
-        cn_disk_failed(core, err);
-    return is_found || err != ERR_OK;
+    search->err = kv_scan_end(&records);
+    return is_found || search->err != ERR_OK;
 }
 
-static bool may_be_kept(struct cn_core *core, struct cn_key first, struct cn_key last,
+static bool may_be_kept(const struct kv *kv, struct cn_key first, struct cn_key last,
                         struct search *search)
 {
-    return may_be_in(core, CN_FAMILY_OBJECTS, cn_key_kept(cn_key_slice(&first), (struct origin){0}),
+    return may_be_in(kv, CN_FAMILY_OBJECTS, cn_key_kept(cn_key_slice(&first), (struct origin){0}),
                      cn_key_kept(cn_key_slice(&last), CN_ENDED_LAST), search);
 }
 
 /* In the order in which references move, because batches are stored meanwhile. Only a restore
  * moves them back (R178). */
-static bool may_be_in_objects(struct cn_core *core, const struct cn_chain *chain, uint64_t bucket,
+static bool may_be_in_objects(const struct kv *kv, uint32_t chain, uint64_t bucket,
                               struct slice key, struct search *search)
 {
-    struct cn_key object = cn_key_object(chain->id, bucket, key);
-    struct cn_key versions = cn_key_versions(chain->id, bucket, key);
-    struct cn_key versions_end = cn_key_versions_end(chain->id, bucket, key);
-    return may_be_in(core, CN_FAMILY_OBJECTS, object, object, search) ||
-           may_be_in(core, CN_FAMILY_OBJECTS, versions, versions_end, search) ||
-           may_be_kept(core, object, object, search) ||
-           may_be_kept(core, versions, versions_end, search) ||
-           cn_index_has_takeover(core, chain, bucket, key, chain->apply_emitted);
+    struct cn_key object = cn_key_object(chain, bucket, key);
+    struct cn_key versions = cn_key_versions(chain, bucket, key);
+    struct cn_key versions_end = cn_key_versions_end(chain, bucket, key);
+    return may_be_in(kv, CN_FAMILY_OBJECTS, object, object, search) ||
+           may_be_in(kv, CN_FAMILY_OBJECTS, versions, versions_end, search) ||
+           may_be_kept(kv, object, object, search) ||
+           may_be_kept(kv, versions, versions_end, search);
+}
+
+/* The parts come first, because a completion moves their references to an object. */
+static bool may_be_in_any(const struct kv *kv, uint32_t chain, uint64_t bucket, struct slice key,
+                          struct search *search)
+{
+    const struct id128 last_id = {UINT64_MAX, UINT64_MAX};
+    return may_be_in(kv, CN_FAMILY_MULTI, cn_key_multi(chain, bucket, key, (struct id128){0}),
+                     cn_key_part(chain, bucket, key, last_id, UINT32_MAX), search) ||
+           may_be_in_objects(kv, chain, bucket, key, search);
+}
+
+static void report_error(struct cn_core *core, const struct search *search)
+{
+    if (search->err != ERR_OK && search->err != ERR_CORRUPT)
+        cn_disk_failed(core, search->err);
 }
 
 bool cn_upload_may_be_published(struct cn_core *core, const struct cn_chain *chain, uint64_t bucket,
@@ -89,22 +105,33 @@ bool cn_upload_may_be_published(struct cn_core *core, const struct cn_chain *cha
 {
     struct cn_owner owner;
     struct search search = {.wanted = {upload, 0}, .owner = &owner};
-    return may_be_in_objects(core, chain, bucket, key, &search);
+    bool is_found = may_be_in_objects(&core->kv, chain->id, bucket, key, &search) ||
+                    cn_index_has_takeover(core, chain, bucket, key, chain->apply_emitted);
+    report_error(core, &search);
+    return is_found;
 }
 
-/* The parts come first, because a completion moves their references to an object. */
 bool cn_upload_find_owner(struct cn_core *core, const struct cn_chain *chain, uint64_t bucket,
                           struct slice key, struct cn_reference wanted, struct cn_owner *owner,
                           unsigned *work)
 {
-    const struct id128 last_id = {UINT64_MAX, UINT64_MAX};
     struct search search = {.wanted = wanted, .owner = owner};
-    bool is_found =
-        may_be_in(core, CN_FAMILY_MULTI, cn_key_multi(chain->id, bucket, key, (struct id128){0}),
-                  cn_key_part(chain->id, bucket, key, last_id, UINT32_MAX), &search) ||
-        may_be_in_objects(core, chain, bucket, key, &search);
+    bool is_found = may_be_in_any(&core->kv, chain->id, bucket, key, &search) ||
+                    cn_index_has_takeover(core, chain, bucket, key, chain->apply_emitted);
+    report_error(core, &search);
     *work += search.records;
     return is_found;
+}
+
+bool cn_upload_has_later_owner(const struct kv *kv, unsigned family, uint32_t chain,
+                               uint64_t bucket, struct slice key, struct id128 upload)
+{
+    struct cn_owner owner;
+    struct search search = {.wanted = {upload, 0}, .owner = &owner};
+    bool is_found = family == CN_FAMILY_UPLOADS
+                        ? may_be_in_any(kv, chain, bucket, key, &search)
+                        : may_be_in_objects(kv, chain, bucket, key, &search);
+    return is_found && search.is_certain;
 }
 
 bool cn_upload_may_have_owner(struct cn_core *core, const struct cn_chain *chain, uint64_t bucket,

@@ -1,5 +1,5 @@
 /* Whether an upload that looks open has been published (R12). That happens if a late duplicate of
- * its first chunk reaches a head whose disk has lost that chunk. */
+ * its first chunk reaches a head whose disk has lost that chunk, and in half a replica (R159). */
 #ifndef CATENA_CHAINNODE_CORE_CHUNKS_UPLOAD_OWNER_H
 #define CATENA_CHAINNODE_CORE_CHUNKS_UPLOAD_OWNER_H
 
@@ -17,5 +17,9 @@ bool cn_upload_find_owner(struct cn_core *core, const struct cn_chain *chain, ui
 /* Whether an object, version or kept record of the key refers to the upload, or cannot be read. */
 bool cn_upload_may_be_published(struct cn_core *core, const struct cn_chain *chain, uint64_t bucket,
                                 struct slice key, struct id128 upload);
+/* For the upload of a record of UPLOADS or MULTI: whether it has moved on to another stored record.
+ * False if that is not certain. It reads only the store, so a verifier may call it. */
+bool cn_upload_has_later_owner(const struct kv *kv, unsigned family, uint32_t chain,
+                               uint64_t bucket, struct slice key, struct id128 upload);
 
 #endif

@@ -83,6 +83,7 @@ void cn_lost_records_accept(struct cn_core *core, struct cn_chain *chain)
     chain->content.is_loss_accepted = true;
     chain->lost.has_deficit = false;
     chain->lost.is_lost = false;
+    chain->lost.is_mended = false;
     CN_DAMAGE(core)->records_due_us = core->now_us;
     cn_counts_lose(core, chain);
     cn_proof_want_now(core, chain);
@@ -99,6 +100,7 @@ static void give_up(struct cn_core *core, struct cn_chain *chain,
     cn_gaps_add_all(&lost->found, verified->gaps, verified->gaps_count);
     lost->is_restorable = verified->has_bad_table;
     lost->has_deficit = lost->found.count > 0;
+    lost->is_mended = verified->is_kept_relative && lost->found.count == 0;
     CN_DAMAGE(core)->records_due_us = core->now_us;
 }
 

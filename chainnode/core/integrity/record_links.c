@@ -1,6 +1,7 @@
 #include "chainnode/core/integrity/record_links.h"
 
 #include "base/bytes.h"
+#include "chainnode/core/chunks/upload_owner.h"
 #include "chainnode/core/format/rows_codec.h"
 #include "chainnode/core/format/rows_multi.h"
 #include "chainnode/core/format/rows_version.h"
@@ -217,16 +218,32 @@ static bool is_uncovered_change(const struct kv *kv, uint32_t chain,
     return is_uncovered;
 }
 
+/* Such an open upload would never be collected (R12). Such a part would release the chunks of an
+ * object when its multipart upload is aborted. */
+static bool has_later_owner(const struct kv *kv, unsigned family, struct slice key,
+                            struct slice value, uint64_t bucket, struct slice name)
+{
+    struct cn_references references;
+    struct cn_reference own;
+    return cn_references_of_record(family, key, value, &references) &&
+           cn_references_next(&references, &own) &&
+           cn_upload_has_later_owner(kv, family, bytes_get_u32(key.data), bucket, name, own.upload);
+}
+
 bool cn_record_link_mend(const struct kv *kv, unsigned family, struct slice key, struct slice value,
                          struct kv_batch *batch)
 {
     struct cn_object_key object;
     struct cn_multi_key part;
+    struct cn_upload_row upload;
     bool is_orphan = false;
     if (family == CN_FAMILY_MULTI && cn_multi_key_decode(key, &part)) {
         is_orphan = part.number != 0 && is_absent(kv, family,
                                                   cn_key_multi(bytes_get_u32(key.data), part.bucket,
                                                                part.name, part.id));
+        is_orphan = is_orphan || has_later_owner(kv, family, key, value, part.bucket, part.name);
+    } else if (family == CN_FAMILY_UPLOADS && cn_upload_row_decode(value, &upload)) {
+        is_orphan = has_later_owner(kv, family, key, value, upload.bucket, upload.key);
     } else if (family == CN_FAMILY_OBJECTS && cn_object_key_decode(key, &object)) {
         if (cn_space_of(object.bucket) == CN_SPACE_OBJECTS)
             return origin_is_none(object.ended) &&

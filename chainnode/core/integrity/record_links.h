@@ -4,6 +4,7 @@
  *   a key's newest version and its copy under the key itself   the older one is written again
  *   a removed version and the one that restored it             the removed one is deleted
  *   a part and its multipart upload                            the part is deleted
+ *   an open upload or a part, and a later owner of its chunks  the earlier owner is deleted
  *   a change and the ledger that covers it                     the change is deleted */
 #ifndef CATENA_CHAINNODE_CORE_RECORD_LINKS_H
 #define CATENA_CHAINNODE_CORE_RECORD_LINKS_H

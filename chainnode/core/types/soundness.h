@@ -105,6 +105,7 @@ struct cn_lost_records {
     uint64_t hopeless_epoch; /* in this epoch all other replicas then said that they are corrupt */
     bool has_placeholders;   /* a resync has brought records without values (R145) */
     bool was_given_up;       /* a loss was, and no verification has ended since */
+    bool is_mended;          /* since the loss was accepted, a scan has found nothing to mend */
     uint64_t due_us;         /* no repair begins before */
     uint64_t round_map;      /* the map version when the last repair began */
 };

@@ -122,12 +122,21 @@ bool cn_admit_is_barred(const struct cn_core *core, const struct cn_chain *chain
     return known != NULL && known->history != 0;
 }
 
+static bool may_release_parts(const struct cn_update *update)
+{
+    return update->kind == WIRE_ENTRY_CLOSE || update->kind == WIRE_ENTRY_PART ||
+           (update->kind == WIRE_ENTRY_PUT && !id128_is_none(update->put.value.multi));
+}
+
+/* Until half a replica is mended, a part may share its chunks with an object (R159). */
 static bool needs_lost_records(const struct cn_core *core, const struct cn_chain *chain,
                                const struct cn_admission *admission)
 {
     uint64_t bucket = cn_without_space(admission->update.bucket);
     struct slice lock = admission->is_lock_request ? admission->update.key : admission->lock;
     return chain->txns.state == CN_TXNS_INCOMPLETE ||
+           (chain->content.is_loss_accepted && !chain->lost.is_mended &&
+            may_release_parts(&admission->update)) ||
            cn_admit_is_barred(core, chain, admission->update.bucket, admission->update.key) ||
            (lock.length > 0 &&
             (cn_losses_bar_name(chain, cn_in_space(CN_SPACE_LOCKS, bucket), lock) ||

@@ -4,6 +4,7 @@
 #include "chainnode/core/format/rows_version.h"
 #include "chainnode/core/types/cn_internal.h"
 #include "tests/scenario/chain/lib/set_aside_copy.h"
+#include "tests/scenario/chain/lib/world_multi.h"
 #include "tests/scenario/restart/restarts.h"
 #include "wire/version_id.h"
 
@@ -104,6 +105,48 @@ START_TEST(a_newer_null_version_replaces_the_older_one)
     put("null", "2");
     restart_from_half_a_resync(WORLD_BUCKET);
     assert_version("null", WIRE_ID_NULL, "2");
+}
+END_TEST
+
+START_TEST(an_upload_that_a_resync_brought_as_an_object_is_not_open_any_more)
+{
+    expect(world_stage(world, 0, "published", 1, 0, "c"), ERR_OK);
+    expect(world_stage(world, 0, "open", 2, 0, "c"), ERR_OK);
+    world_advance(world, SETTLE_US);
+    reconfigure("1");
+    expect(world_publish(world, 0, "published", 1, 1, 1, 1), ERR_OK);
+    restart_from_half_a_resync(WORLD_BUCKET);
+    ck_assert_uint_eq(world->nodes[2].flags[0] & WIRE_REPORT_ROTTEN, 0);
+    ck_assert_uint_eq(world_rows(world, 2, CN_FAMILY_UPLOADS, 0), 1);
+    expect(world_publish(world, 0, "open", 2, 1, 1, 1), ERR_OK);
+    world_advance(world, 10 * REPAIR_US);
+    ck_assert_uint_eq(world_rows(world, 2, CN_FAMILY_CHUNKS, 0), 2);
+}
+END_TEST
+
+START_TEST(an_abort_keeps_the_chunks_of_parts_that_a_resync_brought_as_an_object)
+{
+    expect(world_open(world, 0, "large", 9), ERR_OK);
+    expect(world_part(world, 0, "large", 9, 1, 1, "chosen"), ERR_OK);
+    expect(world_part(world, 0, "large", 9, 2, 2, "left out"), ERR_OK);
+    world_advance(world, SETTLE_US);
+    reconfigure("1");
+    expect(world_complete(world, 0, "large", 9, (const uint32_t[]){1, 0}), ERR_OK);
+    world->nodes[2].is_verifier_held = true;
+    restart_from_half_a_resync(WORLD_BUCKET);
+    assert_refused(world, world_close(world, 0, "large", 9), ERR_NOT_READY);
+    assert_refused(world, world_part(world, 0, "large", 9, 1, 0, ""), ERR_NOT_READY);
+    assert_refused(world, world_complete(world, 0, "large", 9, (const uint32_t[]){2, 0}),
+                   ERR_NOT_READY);
+    world->nodes[2].is_verifier_held = false;
+    world_advance(world, REPAIR_US);
+    expect(world_close(world, 0, "large", 9), ERR_OK);
+    world_advance(world, 10 * REPAIR_US);
+    ck_assert_uint_eq(world_rows(world, 2, CN_FAMILY_CHUNKS, 0), 1);
+    ck_assert_uint_eq(world_rows(world, 2, CN_FAMILY_MULTI, 0), 0);
+    world_scrub(world, 2, 0);
+    world_advance(world, SETTLE_US);
+    ck_assert_uint_eq(world->nodes[2].flags[0] & WIRE_REPORT_ROTTEN, 0);
 }
 END_TEST
 
@@ -287,6 +330,9 @@ START_TEST(a_replica_that_lacks_chunks_reports_the_snapshots_that_its_restart_ru
     restart_from_half_a_resync(WORLD_BUCKET);
     ck_assert_uint_ne(world->nodes[2].flags[0] & WIRE_REPORT_ROTTEN, 0);
     assert_damaged(2, first, last);
+    /* Its records agree, so it takes multipart uploads. */
+    expect(world_open(world, 0, "other", 9), ERR_OK);
+    expect(world_close(world, 0, "other", 9), ERR_OK);
 }
 END_TEST
 
@@ -436,6 +482,8 @@ int main(void)
         objects_that_a_resync_brought_get_their_versions_and_the_reverse,
         an_object_shows_the_newest_of_the_versions_that_a_resync_brought,
         a_newer_null_version_replaces_the_older_one,
+        an_upload_that_a_resync_brought_as_an_object_is_not_open_any_more,
+        an_abort_keeps_the_chunks_of_parts_that_a_resync_brought_as_an_object,
         many_lone_records_cost_no_more_verifications_than_a_few,
         no_snapshot_is_cut_before_the_records_agree,
         a_key_is_not_called_absent_before_its_object_is_mended,
