@@ -25,8 +25,8 @@ static bool is_set_aside(const struct cn_core *core, const struct leftover *left
             continue;
         struct cn_key key = cn_set_aside_key(&aside->copy, &leftover->name, &leftover->row);
         struct buf *value = NULL;
-        (void)kv_get(&core->kv, CN_FAMILY_OBJECTS, cn_key_slice(&key), &value);
-        is_there = value != NULL;
+        enum err err = kv_get(&core->kv, CN_FAMILY_OBJECTS, cn_key_slice(&key), &value);
+        is_there = err == ERR_OK && value != NULL;
         buf_unref(value);
     }
     return is_there;
