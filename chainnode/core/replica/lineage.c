@@ -197,16 +197,19 @@ static struct cn_chain *find_ancestor(const struct cn_core *core, const struct c
 }
 
 /* After a role or a set-aside job, the copy no longer counts as one from before the split, and the
- * keys of other chains are deleted from it. A child's resync would hide them behind a partial copy.
- */
+ * keys of other chains are deleted from it. A fully replicated child can do without them. But its
+ * own resync would hide them behind a partial copy, even when it has lost all replicas later. */
 static bool is_share_at_risk(const struct cn_core *core, const struct cn_chain *chain,
                              const struct cn_chain *source)
 {
     struct wire_restart restart;
     uint32_t me = core->options.node;
-    return CN_LINEAGE(source)->is_known &&
-           (chain->row.joiner.node == me || source->row.joiner.node == me ||
-            cn_row_counts_on_me(core, &source->row) ||
+    if (!CN_LINEAGE(source)->is_known)
+        return false;
+    if (chain->row.joiner.node == me)
+        return true;
+    return chain->row.members_count < chain->row.replicas &&
+           (source->row.joiner.node == me || cn_row_counts_on_me(core, &source->row) ||
             is_ahead(core, source, &source->row, &restart));
 }
 
@@ -214,10 +217,9 @@ bool cn_needs_share_of(const struct cn_core *core, const struct cn_chain *chain,
                        const struct cn_chain *source)
 {
     struct wire_restart restart;
-    return chain->row.epoch != 0 && (!cn_row_has_live_member(core, &chain->row) ||
-                                     is_ahead(core, source, &chain->row, &restart) ||
-                                     (chain->row.members_count < chain->row.replicas &&
-                                      is_share_at_risk(core, chain, source)));
+    return chain->row.epoch != 0 &&
+           (!cn_row_has_live_member(core, &chain->row) ||
+            is_ahead(core, source, &chain->row, &restart) || is_share_at_risk(core, chain, source));
 }
 
 /* What the chain has on this disk is replaced only if the source has all of it: it is what an

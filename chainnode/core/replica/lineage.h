@@ -39,8 +39,8 @@ bool cn_is_ahead_of_restart(const struct cn_core *core, const struct cn_chain *c
 /* The copy has missed a restart, and the map may lack coding policies from before it (R102). */
 bool cn_awaits_policies(const struct cn_core *core, const struct cn_chain *chain);
 /* The chain was split off from `source` after that copy was last written, and needs its share of
- * it: the chain has no live member, was restarted from an older copy, or is under-replicated while
- * this node is about to give the share up. */
+ * it: the chain has no live member, was restarted from an older copy, is being joined by this node,
+ * or is under-replicated while this node is about to give the share up. */
 bool cn_needs_share_of(const struct cn_core *core, const struct cn_chain *chain,
                        const struct cn_chain *source);
 /* The chain's copy is made again from an ancestor's as soon as the chain needs its share. */

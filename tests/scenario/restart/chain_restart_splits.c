@@ -1,4 +1,5 @@
 /* A replica that missed a split is repaired while the child chain is under-replicated (R62). */
+#include "chainnode/core/format/disk_chains.h"
 #include "chainnode/core/format/rows_codec.h"
 #include "chainnode/core/replica/set_aside_table.h"
 #include "tests/scenario/chain/lib/set_aside_copy.h"
@@ -120,16 +121,57 @@ START_TEST(setting_the_parent_aside_keeps_the_keys_of_an_under_replicated_child)
 }
 END_TEST
 
-START_TEST(the_keys_of_a_fully_replicated_child_are_not_copied)
+static void replicate_child(void)
 {
-    miss_split();
     world_row_push(world, 1, "1", 2);
     world_advance(world, SETTLE_US);
     world_row_push(world, 1, "12", 4);
     world_advance(world, SETTLE_US);
     world_row_push(world, 1, "124", 0);
+}
+
+START_TEST(the_keys_of_a_fully_replicated_child_are_not_copied)
+{
+    miss_split();
+    replicate_child();
     resync_parent();
     ck_assert_uint_eq(world_rows(world, 3, CN_FAMILY_OBJECTS, 1), 0);
+}
+END_TEST
+
+/* Node 3 is to replace a replica of the child. The parent on node 1 has no leftovers. */
+static void interrupt_move_of_child(void)
+{
+    miss_split();
+    replicate_child();
+    world_advance(world, PRUNE_US);
+    world->are_resyncs_full = true;
+    world->filter = loses_child_ranges;
+    world_row_push(world, 1, "124", 3);
+    world_advance(world, SETTLE_US);
+    ck_assert_int_eq(world_view(world, 3, 1).role, CN_ROLE_JOINER);
+    ck_assert(world_view(world, 3, 1).is_syncing);
+}
+
+START_TEST(an_interrupted_move_of_the_child_keeps_the_keys_from_the_parent)
+{
+    interrupt_move_of_child();
+    restart_from(1, 3);
+    world_restart(world, 1);
+    resync_parent();
+    assert_child_has_its_keys();
+}
+END_TEST
+
+START_TEST(the_keys_from_the_parent_are_set_aside_after_an_interrupted_move_of_the_child)
+{
+    interrupt_move_of_child();
+    size_t count = world_rows(world, 2, CN_FAMILY_OBJECTS, 1);
+    ck_assert_uint_gt(count, 0);
+    restart_from(1, 4); /* without a position, so all keys count as lost */
+    world_restart(world, 1);
+    resync_parent();
+    ck_assert_uint_eq(world_rows(world, 3, CN_FAMILY_OBJECTS, CN_SET_ASIDE_FIRST), count);
 }
 END_TEST
 
@@ -404,6 +446,8 @@ int main(void)
         the_restart_of_the_parent_keeps_the_keys_of_an_under_replicated_child,
         setting_the_parent_aside_keeps_the_keys_of_an_under_replicated_child,
         the_keys_of_a_fully_replicated_child_are_not_copied,
+        an_interrupted_move_of_the_child_keeps_the_keys_from_the_parent,
+        the_keys_from_the_parent_are_set_aside_after_an_interrupted_move_of_the_child,
         a_prepared_child_that_is_behind_its_parent_gives_a_restart_no_position,
         a_child_that_was_copied_again_gives_a_restart_its_position,
         a_prepared_child_keeps_the_records_that_are_corrupt_in_its_parent,
