@@ -96,6 +96,7 @@ START_TEST(an_older_copy_is_incomplete_after_another_restart)
     restart_with_outdated_stubs();
     return_node_1();
     ck_assert_uint_eq(aside_listed().flags, 0);
+    world_crash(world, 6, SIZE_MAX);
     restart_from(6);
     ck_assert_uint_eq(aside_listed().flags, WIRE_COPY_INCOMPLETE);
 }
