@@ -94,6 +94,15 @@ set_tests_properties(sim_splits_3212006210 PROPERTIES TIMEOUT 120 LABELS sim)
 add_test(NAME sim_restarts_3412200692 COMMAND catena-sim --seed 3412200692 --events restart-from,split --splits
                                               --bad-reads)
 set_tests_properties(sim_restarts_3412200692 PROPERTIES TIMEOUT 120 LABELS sim)
+# An unreadable chunk keeps a copy from being set aside, and so keeps the fragments of dead attempts.
+add_test(NAME sim_unreadable_3512500795 COMMAND catena-sim --seed 3512500795)
+set_tests_properties(sim_unreadable_3512500795 PROPERTIES TIMEOUT 120 LABELS sim)
+# The same, but the chain needs that node. In 3512795002 a bucket has object lock.
+foreach(seed 3512795002 3512795014)
+  add_test(NAME sim_unreadable_${seed} COMMAND catena-sim --seed ${seed} --events restart-from,corruption --nodes 3
+                                               --ticks 20000)
+  set_tests_properties(sim_unreadable_${seed} PROPERTIES TIMEOUT 120 LABELS sim)
+endforeach()
 # Promise 11: full links cost no replica.
 add_test(NAME sim_overload COMMAND catena-sim --overload --seed 1 --worlds 12)
 set_tests_properties(sim_overload PROPERTIES TIMEOUT 300 LABELS sim COST 500)

@@ -123,12 +123,23 @@ static bool is_repaired(struct world *world)
     return is_quiet(world) && corruption_is_repaired(world, &missing);
 }
 
+/* R62: a node that could not read a copy tries again when it starts. Data that stays unreadable
+ * keeps it out of the chain until the operator discards the copy. */
+static bool unblock_nodes(struct world *world)
+{
+    if (!faults_restart_blocked(world))
+        return false;
+    for (unsigned round = 0; !run_until(world, is_quiet, QUIET_US); round++)
+        if (round == SIM_CHAINS_MAX || give_up_unreadable_copies(world))
+            return false;
+    return true;
+}
+
 /* Promise 7: one scrub is enough, and no operator is needed, except to finish a
  * chain-restart-from. */
 static bool heals(struct world *world)
 {
-    if (!run_until(world, is_quiet, QUIET_US) &&
-        !(faults_restart_blocked(world) && run_until(world, is_quiet, QUIET_US)))
+    if (!run_until(world, is_quiet, QUIET_US) && !unblock_nodes(world))
         return false;
     if (!events_include(COVERAGE_CORRUPTION) && !corruption_has_struck() && !stripes_need_scrub())
         return true;

@@ -19,6 +19,7 @@
 #include "tests/sim/check/restarts.h"
 #include "tests/sim/coding/coding.h"
 #include "tests/sim/deletion/losses.h"
+#include "tests/sim/deletion/orders.h"
 #include "tests/sim/event/events.h"
 #include "tests/sim/fault/faults.h"
 #include "wire/admin.h"
@@ -157,6 +158,23 @@ bool corruption_is_on(struct world *world, uint32_t node)
             if (copy_on(world, &corruption.pieces[i], node, c) == COPY_CORRUPT)
                 return true;
     return false;
+}
+
+bool corruption_has_unreadable_chunk(const struct sim_process *node, uint32_t chain)
+{
+    struct kv store = kv_memory_interface(sim_node_store(node->world, node->id));
+    bool is_unreadable = false;
+    for (uint32_t i = 0; i < corruption.count; i++) {
+        const struct piece *piece = &corruption.pieces[i];
+        for (uint32_t older = 0; older <= chain && piece->family == CN_FAMILY_CHUNKS; older++) {
+            struct cn_key key = key_in(piece, older);
+            struct buf *value = NULL;
+            is_unreadable |= orders_is_ancestor(older, chain) &&
+                             kv_get(&store, piece->family, cn_key_slice(&key), &value) != ERR_OK;
+            buf_unref(value);
+        }
+    }
+    return is_unreadable;
 }
 
 /* The history that chain-restart-from gave up may have deleted the intact copies of a chunk. */

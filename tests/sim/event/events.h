@@ -75,6 +75,8 @@ bool corruption_is_present(struct world *world);
 bool corruption_has_missing_chunks(struct world *world);
 /* The node's disk has a corrupt record. */
 bool corruption_is_on(struct world *world, uint32_t node);
+/* The node's replica of the chain or of an ancestor has a chunk that stays unreadable. */
+bool corruption_has_unreadable_chunk(const struct sim_process *node, uint32_t chain);
 /* Destroys a chunk of the archive on every disk but this one. False: it has none that will do. The
  * masters have a leader. */
 bool corruption_spare_only(const struct sim_process *donor);
@@ -92,6 +94,8 @@ bool corruption_is_repaired(struct world *world, struct text *ret_missing);
 
 /* Sends the orders that are still needed. True: none is. */
 bool give_up_lost_data(struct world *world);
+/* The same, but only for copies that an unreadable chunk keeps from being set aside (R62). */
+bool give_up_unreadable_copies(struct world *world);
 
 /* ---- event_upgrade.c ---- */
 
@@ -126,6 +130,8 @@ bool archive_has_key(struct slice key);
 bool archive_owns(struct id128 upload);
 /* A disk has just been wiped. What it alone had, no node can set aside any more. */
 void archive_note_disk_loss(void);
+/* An operator discards this copy, and so gives up what its restart has lost. */
+void archive_note_discard(const struct wire_copy *copy);
 /* Every copy of one of its chunks was destroyed: reading it has to fail. */
 void archive_note_destroyed(struct id128 upload);
 

@@ -1,11 +1,32 @@
 /* After the last reads, an operator gives up what chain restarts have lost: the set-aside copies,
- * as recovered or discarded, and the fragments of the lost histories (R100, R151). */
+ * as recovered or discarded, and the fragments of the lost histories (R100, R151). A copy with
+ * unreadable data is discarded earlier if it keeps a chain from healing (R62). */
 #include "chainnode/core/format/set_aside_stored.h"
+#include "chainnode/core/replica/set_aside_table.h"
+#include "chainnode/core/replica/structs.h"
 #include "config_master/core/state/cm_state.h"
 #include "config_master/core/state/deletions.h"
+#include "tests/sim/coding/coding.h"
 #include "tests/sim/deletion/orders.h"
 #include "tests/sim/event/events.h"
+#include "tests/sim/fault/faults.h"
 #include "wire/admin.h"
+
+enum { RESTART_US = 1000000 };
+
+static void give_up_copy(struct sim_process *node, const struct wire_copy *copy, bool is_discarded)
+{
+    const struct wire_message order = {
+        .type = WIRE_RESCUE,
+        .u.rescue = {.step = is_discarded ? WIRE_RESCUE_DISCARD : WIRE_RESCUE_RECOVERED,
+                     .number = copy->number,
+                     .chain = copy->chain,
+                     .restart_epoch = copy->restart.epoch,
+                     .locked = copy->locked}};
+    if (is_discarded)
+        orders_note_discard(node, copy->number);
+    sim_node_request(node, &order);
+}
 
 static bool give_up_copies(struct sim_process *node)
 {
@@ -15,17 +36,75 @@ static bool give_up_copies(struct sim_process *node)
     while (cn_set_aside_stored_next(&kv, copy.number + 1, &copy) == ERR_OK) {
         if (copy.state != WIRE_COPY_SET_ASIDE)
             continue;
-        bool is_discarded = (node->world->options.seed + node->id) % 2 == 0;
-        const struct wire_message order = {
-            .type = WIRE_RESCUE,
-            .u.rescue = {.step = is_discarded ? WIRE_RESCUE_DISCARD : WIRE_RESCUE_RECOVERED,
-                         .number = copy.number,
-                         .chain = copy.chain,
-                         .restart_epoch = copy.restart.epoch,
-                         .locked = copy.locked}};
-        if (is_discarded)
-            orders_note_discard(node, copy.number);
-        sim_node_request(node, &order);
+        give_up_copy(node, &copy, (node->world->options.seed + node->id) % 2 == 0);
+        is_done = false;
+    }
+    return is_done;
+}
+
+/* The disk is checked too: a copy that stays stuck on a readable one has to fail the world. */
+static bool find_unreadable_copy(const struct sim_process *node, struct wire_copy *ret_copy)
+{
+    const struct cn_core *core = sim_node_core(node);
+    size_t cursor = 0;
+    const struct cn_set_aside *aside;
+    while (core != NULL && (aside = map_next(&CN_RESCUE(core)->set_aside, &cursor, NULL)) != NULL) {
+        *ret_copy = aside->copy;
+        if (ret_copy->state != WIRE_COPY_DISCARDING &&
+            (ret_copy->flags & WIRE_COPY_UNREADABLE) != 0 &&
+            corruption_has_unreadable_chunk(node, ret_copy->chain))
+            return true;
+    }
+    return false;
+}
+
+static bool has_object_lock(const struct cm_state *state)
+{
+    for (uint32_t i = 0; i < state->bucket_count; i++)
+        if (state->buckets[i]->has_object_lock)
+            return true;
+    return false;
+}
+
+/* The operator waits until the other nodes have everything that the chains need. */
+static void start_empty(struct sim_process *node, const struct cm_state *state)
+{
+    struct world *world = node->world;
+    if (!corruption_is_repaired(world, NULL)) {
+        corruption_scrub_all(world);
+        return;
+    }
+    for (uint32_t c = 0; c < state->chain_count; c++)
+        if (state->chains[c].active.members_count == 1 &&
+            state->chains[c].active.members[0].node == node->id)
+            return;
+    if (!coding_has_margin(world))
+        return;
+    world_trace(world, "operator: start %s empty, because object lock keeps its unreadable copy",
+                node->name);
+    fault_kill_node(node, false, RESTART_US);
+    sim_node_lose_disk(node);
+}
+
+bool give_up_unreadable_copies(struct world *world)
+{
+    const struct cm_state *state = verify_leader_state(world);
+    if (state == NULL)
+        return false;
+    bool is_done = true;
+    for (uint32_t id = 1; id <= world->options.nodes; id++) {
+        struct sim_process *node = process_find(world, SIM_NODE, id);
+        struct wire_copy copy;
+        if (!find_unreadable_copy(node, &copy))
+            continue;
+        if (has_object_lock(state)) { /* the node refuses to discard the copy */
+            start_empty(node, state);
+            return false;
+        }
+        world_trace(world, "operator: discard --force the unreadable copy of chain %u on %s",
+                    copy.chain, node->name);
+        archive_note_discard(&copy);
+        give_up_copy(node, &copy, true);
         is_done = false;
     }
     return is_done;
@@ -55,7 +134,7 @@ bool give_up_lost_data(struct world *world)
     const struct cm_state *state = verify_leader_state(world);
     if (state == NULL)
         return false;
-    bool is_done = true;
+    bool is_done = give_up_unreadable_copies(world);
     for (uint32_t id = 1; id <= world->options.nodes; id++)
         if (sim_node_core(process_find(world, SIM_NODE, id)) != NULL)
             is_done &= give_up_copies(process_find(world, SIM_NODE, id));

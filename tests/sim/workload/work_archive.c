@@ -10,6 +10,7 @@
 #include "base/hash.h"
 #include "chainnode/core/cn_core.h"
 #include "tests/sim/coding/coding.h"
+#include "tests/sim/deletion/orders.h"
 #include "tests/sim/event/events.h"
 #include "tests/sim/workload/workload.h"
 
@@ -213,6 +214,19 @@ void archive_note_disk_loss(void)
         struct object *object = &archive.objects[i];
         if (object->is_acknowledged && restarted_since(place_of_object(object), object->made_us))
             object->is_erased |= !is_on_disks(object);
+    }
+}
+
+void archive_note_discard(const struct wire_copy *copy)
+{
+    for (uint32_t i = 0; i < archive.count; i++) {
+        struct object *object = &archive.objects[i];
+        uint32_t cursor = 0;
+        for (const struct restart *restart;
+             (restart = restarts_next(place_of_object(object), &cursor)) != NULL;)
+            object->is_erased |= restart->epoch == copy->restart.epoch &&
+                                 orders_is_ancestor(restart->chain, copy->chain) &&
+                                 is_on_disks(object);
     }
 }
 
