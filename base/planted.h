@@ -252,6 +252,8 @@
     X(D47_COPIED_VERSION_REPLACED, "D47, R25", "chain", "an entry replaces a version that was copied and is newer") \
     X(D47_REMOVED_CHUNKS_KEPT, "D47", "chain", "the chunks of a removed version stay for ever")    \
     X(D47_NULL_VERSION_LOST, "D47", "chain", "an object of before versioning is lost when it is replaced") \
+    X(R185_APPENDED_ALONE, "R185", "chain", "an object becomes the null version without its write") \
+    X(R185_QUEUED_BETWEEN, "R185", "chain", "a QUEUED record separates a null version from its write") \
     X(D47_NULL_VERSION_PURGED, "D47, R25", "chain", "a copied null version loses its chunks")      \
     X(D47_NEXT_NOT_SHOWN, "D47", "chain", "the version below a removed one is not found")          \
     X(D47_LIST_WITHOUT_NULL, "D47", "chain", "a listing leaves a key's null version out")                \

@@ -103,6 +103,7 @@ static void end_epoch(struct cn_core *core, struct cn_chain *chain)
         chain->predecessor_stable = 0;
     chain->is_load_wanted = false;
     chain->successor = (struct cn_successor){.heard_us = core->now_us, .progress_us = core->now_us};
+    cn_held_entry_drop(chain);
     chain->predecessor = (struct cn_predecessor){.heard_us = core->now_us};
     chain->proof.is_proven = false;
     chain->proof.is_disputed = false;

@@ -96,7 +96,7 @@ static uint64_t mix_neighbours(uint64_t hash, const struct cn_chain *chain)
     return mix(hash, flag(below->is_known, 0) | flag(below->is_full, 1) |
                          flag(above->acked_full, 2) | flag(chain->mark_due, 3) |
                          flag(chain->ack_due, 4) | flag(chain->resend_due, 5) |
-                         chain->quiet_beats << 8);
+                         flag(above->held != NULL, 6) | chain->quiet_beats << 8);
 }
 
 static uint64_t mix_source(uint64_t hash, const struct cn_source *source)

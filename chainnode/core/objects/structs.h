@@ -12,6 +12,7 @@ struct cn_admission {
     uint64_t map_version;
     struct cn_update update; /* being filled; cn_admit orders a NOTE instead if it is refused */
     bool has_no_effect;      /* it succeeds and changes nothing, so a NOTE is ordered too */
+    bool is_queued;          /* its QUEUED records are ordered (R97) */
     size_t meta_bytes;       /* the length of the request's metadata */
     uint8_t condition;
     struct origin match;

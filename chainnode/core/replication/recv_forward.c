@@ -11,6 +11,7 @@
 #include "chainnode/core/state/membership.h"
 #include "chainnode/core/state/state.h"
 #include "chainnode/core/update/update_wire.h"
+#include "wire/version_id.h"
 
 /* NULL: the message is malformed. */
 static struct cn_entry *entry_of(const struct wire_message *message)
@@ -56,6 +57,22 @@ static bool complete_payload(struct cn_core *core, const struct cn_chain *chain,
     return is_complete;
 }
 
+/* R185: the entry of cn_keep_null_version. Clients change an existing version only in a session. */
+static bool prepares_write(const struct cn_update *update)
+{
+    return update->kind == WIRE_ENTRY_PUT && update->session == 0 &&
+           wire_id_is_null(update->version_id) && !origin_is_none(update->put.value.made) &&
+           !PLANTED(R185_APPENDED_ALONE);
+}
+
+static void append_held(struct cn_core *core, struct cn_chain *chain)
+{
+    struct cn_entry *held = chain->predecessor.held;
+    chain->predecessor.held = NULL;
+    if (held != NULL)
+        cn_entry_append(core, chain, held);
+}
+
 /* Whether the entry continues the log here. If not, the chain may have asked again, or halted. */
 static bool may_append(struct cn_core *core, struct cn_chain *chain, struct cn_entry *entry)
 {
@@ -65,11 +82,15 @@ static bool may_append(struct cn_core *core, struct cn_chain *chain, struct cn_e
             cn_chain_halt(core, chain, "the predecessor holds a different entry at this position");
         return false;
     }
-    if (update->previous.lsn > chain->applied.lsn && !PLANTED(R6_GAP_IGNORED)) {
+    const struct cn_entry *held = chain->predecessor.held;
+    if (held != NULL && update->origin.lsn == held->update.origin.lsn)
+        return false;
+    struct origin last = held != NULL ? held->update.origin : chain->applied;
+    if (update->previous.lsn > last.lsn && !PLANTED(R6_GAP_IGNORED)) {
         cn_ask_resend(core, chain);
         return false;
     }
-    if (origin_compare(update->previous, chain->applied) != 0) {
+    if (origin_compare(update->previous, last) != 0) {
         cn_chain_halt(core, chain, "the predecessor's log differs");
         return false;
     }
@@ -83,12 +104,13 @@ static bool may_append(struct cn_core *core, struct cn_chain *chain, struct cn_e
         cn_ask_resend(core, chain);
         return false;
     }
-    return cn_retention_confirms(core, chain, update);
+    return true;
 }
 
 static bool has_room(const struct cn_core *core, const struct cn_chain *chain)
 {
-    return chain->applied.lsn - chain->trimmed.lsn < CN_LOG_ENTRIES_MAX &&
+    uint64_t held = chain->predecessor.held != NULL ? 1 : 0;
+    return chain->applied.lsn + held - chain->trimmed.lsn < CN_LOG_ENTRIES_MAX &&
            core->bytes <= 4 * core->options.pending_bytes_max;
 }
 
@@ -111,6 +133,22 @@ void cn_recv_forward(struct cn_core *core, const struct cn_event *event)
         cn_entry_free(entry);
         return;
     }
-    cn_entry_append(core, chain, entry);
+    append_held(core, chain);
+    if (!cn_retention_confirms(core, chain, &entry->update))
+        cn_entry_free(entry);
+    else if (prepares_write(&entry->update))
+        chain->predecessor.held = entry;
+    else
+        cn_entry_append(core, chain, entry);
+    cn_forward_pump(core, chain);
+}
+
+void cn_predecessor_log_ends(struct cn_core *core, struct cn_chain *chain, struct origin last)
+{
+    const struct cn_entry *held = chain->predecessor.held;
+    if (held == NULL || origin_compare(held->update.origin, last) != 0 ||
+        (chain->role == CN_ROLE_JOINER && !cn_target_takes_entries(chain)))
+        return;
+    append_held(core, chain);
     cn_forward_pump(core, chain);
 }

@@ -2,6 +2,7 @@
 
 #include "chainnode/core/replica/halt.h"
 #include "chainnode/core/replica/positions.h"
+#include "chainnode/core/replication/recv_forward.h"
 #include "chainnode/core/resync/dispute.h"
 #include "chainnode/core/resync/sync_target.h"
 #include "chainnode/core/state/membership.h"
@@ -18,6 +19,7 @@ void cn_recv_mark(struct cn_core *core, const struct cn_event *event)
         cn_chain_halt(core, chain, "the predecessor has halted it");
         return;
     }
+    cn_predecessor_log_ends(core, chain, mark->applied);
     if (chain->role == CN_ROLE_JOINER) {
         cn_target_mark(core, chain, mark);
         return;

@@ -175,11 +175,18 @@ void cn_entries_trim(struct cn_core *core, struct cn_chain *chain)
     }
 }
 
+void cn_held_entry_drop(struct cn_chain *chain)
+{
+    cn_entry_free(chain->predecessor.held);
+    chain->predecessor.held = NULL;
+}
+
 void cn_entries_reset(struct cn_core *core, struct cn_chain *chain, struct origin at,
                       uint64_t digest)
 {
     for (uint64_t lsn = chain->trimmed.lsn + 1; lsn <= chain->applied.lsn; lsn++)
         bury(core, chain, cn_entry_at(chain, lsn));
+    cn_held_entry_drop(chain);
     chain->generation++;
     chain->trimmed = at;
     chain->settled = at;

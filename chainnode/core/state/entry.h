@@ -12,6 +12,8 @@ struct cn_entry *cn_entry_new_note(const struct cn_update *update, struct buf *p
 struct cn_entry *cn_entry_decode(const struct wire_forward *flat, struct buf *payload);
 /* Only for an entry that was not appended. Accepts NULL. */
 void cn_entry_free(struct cn_entry *entry);
+/* Frees the entry that waits for its write (R185), if there is one. */
+void cn_held_entry_drop(struct cn_chain *chain);
 /* The flat form, the same on every replica. Its slices point into the entry. */
 void cn_entry_encode(const struct cn_entry *entry, struct wire_forward *ret_flat);
 /* The digest of the log after this entry, given the digest before it (R34). */

@@ -46,6 +46,7 @@ struct cn_predecessor {
     uint64_t resend_us;
     uint64_t sum_told_lsn; /* it knows the sum here after this entry */
     bool is_rotten;        /* it says so */
+    struct cn_entry *held; /* owned or NULL: the log's next entry, until its write arrives (R185) */
 };
 
 enum {

@@ -454,13 +454,20 @@ void cn_admit_queued(struct cn_core *core, struct cn_chain *chain, struct cn_que
     }
 }
 
+void cn_admit_queued_of(struct cn_core *core, struct cn_chain *chain,
+                        struct cn_admission *admission)
+{
+    struct cn_queueing queueing;
+    if (core->coder != NULL && !admission->is_queued && admission->update.kind == WIRE_ENTRY_PUT &&
+        cn_queueing_of_put(core, admission, &queueing) && !PLANTED(R97_NOT_QUEUED))
+        cn_admit_queued(core, chain, &queueing);
+    admission->is_queued = true;
+}
+
 void cn_admit(struct cn_core *core, struct cn_chain *chain, struct cn_admission *admission)
 {
     /* R97: the QUEUED record comes first, so that no failover leaves an object without it. */
-    struct cn_queueing queueing;
-    if (core->coder != NULL && admission->update.kind == WIRE_ENTRY_PUT &&
-        cn_queueing_of_put(core, admission, &queueing) && !PLANTED(R97_NOT_QUEUED))
-        cn_admit_queued(core, chain, &queueing);
+    cn_admit_queued_of(core, chain, admission);
     order(core, chain, admission);
 }
 

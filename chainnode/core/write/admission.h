@@ -44,6 +44,9 @@ void cn_admit_coding_record(struct cn_core *core, struct cn_chain *chain, struct
                             struct buf *value);
 struct cn_queueing;
 void cn_admit_queued(struct cn_core *core, struct cn_chain *chain, struct cn_queueing *queueing);
+/* Orders the QUEUED records of a decided put (R97), once. cn_admit does that if nobody has. */
+void cn_admit_queued_of(struct cn_core *core, struct cn_chain *chain,
+                        struct cn_admission *admission);
 void cn_session_evict(struct cn_core *core, struct cn_chain *chain, uint64_t keep);
 
 #endif

@@ -93,6 +93,8 @@ void cn_keep_null_version(struct cn_core *core, struct cn_chain *chain,
     const struct cn_update *update = &admission->update;
     if (!newest->exists || newest->kind != 0 || PLANTED(D47_NULL_VERSION_LOST))
         return;
+    if (!PLANTED(R185_QUEUED_BETWEEN))
+        cn_admit_queued_of(core, chain, admission);
     struct cn_admission keep = {
         .update = {.kind = WIRE_ENTRY_PUT,
                    .bucket = update->bucket,

@@ -15,7 +15,7 @@ uint8_t cn_new_version_kind(const struct cn_core *core, const struct cn_admissio
 bool cn_version_has_room(struct cn_core *core, const struct cn_chain *chain,
                          struct cn_admission *admission, const struct cn_object_state *newest);
 /* An object of before versioning becomes its key's null version, by an entry of its own: whatever
- * follows finds one form only. */
+ * follows finds one form only. The next entry has to be that of `admission` (R185). */
 void cn_keep_null_version(struct cn_core *core, struct cn_chain *chain,
                           struct cn_admission *admission, const struct cn_object_state *newest);
 /* Of a PUT that was decided: which version it makes or changes. */

@@ -539,6 +539,104 @@ START_TEST(versions_survive_the_head)
 }
 END_TEST
 
+/* ---- the first write to an object from before versioning (R185) ---- */
+
+static bool loses_write(struct world *unused, const struct world_message *message, void *context)
+{
+    (void)unused;
+    (void)context;
+    return message->message.type != WIRE_FORWARD || message->message.u.forward.session == 0;
+}
+
+static struct origin put_before_versioning(void)
+{
+    world_put(world, 0, "a", "old");
+    world_run(world);
+    set_versioning(WIRE_VERSIONING_ON);
+    return seen("a", WIRE_ID_NEWEST);
+}
+
+static void fail_over(void)
+{
+    world_run(world);
+    world_crash(world, 1, 0);
+    world->filter = NULL;
+    world_row_push(world, 0, "2", 0);
+    world_advance(world, 1000000);
+}
+
+static void assert_unchanged(struct origin old)
+{
+    ck_assert_int_eq(origin_compare(seen("a", WIRE_ID_NEWEST), old), 0);
+    uint64_t request = world_put_at(world, 2, 0, world->session, ++world->seq[0], "a", "1",
+                                    WIRE_CONDITION_MATCH, old);
+    world_run(world);
+    assert_outcome(world, request, ERR_OK);
+    ck_assert_str_eq(listed(), "a*1 an3");
+}
+
+START_TEST(a_lost_write_leaves_the_version_of_an_old_object)
+{
+    struct origin old = put_before_versioning();
+    world->filter = loses_write;
+    if (_i == 0)
+        world_put(world, 0, "a", "22");
+    else if (_i == 1)
+        world_delete(world, 0, "a");
+    else
+        remove_version("a", WIRE_ID_NULL);
+    fail_over();
+    assert_unchanged(old);
+}
+END_TEST
+
+START_TEST(a_lost_write_that_is_queued_for_coding_leaves_it_too)
+{
+    world->coding = (struct wire_coding_policy){.version = 1, .k = 2, .m = 1};
+    struct origin old = put_before_versioning();
+    world_stage(world, 0, "a", 71, 0, "aaaa");
+    world_run(world);
+    world->filter = loses_write;
+    world_publish(world, 0, "a", 71, 1, 4, 4);
+    fail_over();
+    assert_unchanged(old);
+}
+END_TEST
+
+START_TEST(a_delayed_write_shows_no_version_in_between)
+{
+    struct origin old = put_before_versioning();
+    world->filter = loses_write;
+    uint64_t request = world_put(world, 0, "a", "22");
+    world_run(world);
+    ck_assert_int_eq(origin_compare(seen("a", WIRE_ID_NEWEST), old), 0);
+    world->filter = NULL;
+    world_await_reply(world, request, 1000000);
+    assert_outcome(world, request, ERR_OK);
+    ck_assert_str_eq(listed(), "a*2 an3");
+}
+END_TEST
+
+/* The mark stands for that of an older release, which appends the first entry alone. */
+START_TEST(a_null_version_that_ends_the_log_of_the_predecessor_is_appended)
+{
+    put_before_versioning();
+    struct origin last = world_view(world, 2, 0).applied;
+    world->filter = loses_write;
+    world_put(world, 0, "a", "22");
+    world_run(world);
+    last.lsn++;
+    struct wire_message mark = {.type = WIRE_MARK,
+                                .u.mark = {.epoch = world->rows[0].epoch, .applied = last}};
+    world_event(world, 2,
+                &(struct cn_event){.kind = CN_EVENT_RECEIVE_NODE,
+                                   .node = 1,
+                                   .incarnation = world->nodes[1].incarnation,
+                                   .message = &mark});
+    ck_assert_uint_eq(world_view(world, 2, 0).applied.lsn, last.lsn);
+}
+END_TEST
+
 /* ---- splits ---- */
 
 static void set_up_split(void)
@@ -606,6 +704,10 @@ int main(void)
     tcase_add_test(one, a_joiner_leaves_newer_null_versions_alone);
     tcase_add_test(one, a_joiner_keeps_what_became_the_null_version);
     tcase_add_test(one, versions_survive_the_head);
+    tcase_add_loop_test(one, a_lost_write_leaves_the_version_of_an_old_object, 0, 3);
+    tcase_add_test(one, a_lost_write_that_is_queued_for_coding_leaves_it_too);
+    tcase_add_test(one, a_delayed_write_shows_no_version_in_between);
+    tcase_add_test(one, a_null_version_that_ends_the_log_of_the_predecessor_is_appended);
     suite_add_tcase(suite, one);
     TCase *split = tcase_create("split");
     tcase_add_checked_fixture(split, set_up_split, tear_down);
