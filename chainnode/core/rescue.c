@@ -236,7 +236,7 @@ void cn_rescue_look(struct cn_core *core)
     struct cn_chain *chain;
     while ((chain = map_next(&core->chains, &cursor, NULL)) != NULL && !core->is_dead) {
         if (chain->role == CN_ROLE_JOINER && chain->row.epoch == chain->epoch &&
-            cn_split_source(core, chain) != NULL)
+            cn_joiner_must_wait(core, chain))
             cn_enter_epoch(core, chain); /* which holds the role back */
         if (chain->role == CN_ROLE_NONE)
             look_at(core, chain);

@@ -179,6 +179,12 @@ static bool may_be_source(const struct cn_core *core, const struct cn_chain *cop
            cn_set_aside_moving(core, copy->id) == NULL;
 }
 
+/* Without a lineage record, a joiner does not show whether an earlier resync has changed it. */
+static bool is_stale(const struct cn_chain *copy)
+{
+    return copy->role == CN_ROLE_NONE || (awaits_resync(copy) && CN_LINEAGE(copy)->is_known);
+}
+
 /* The nearest stale copy that has the chain's keys and passes the test. */
 static struct cn_chain *find_ancestor(const struct cn_core *core, const struct cn_chain *chain,
                                       bool (*passes)(const struct cn_core *core,
@@ -188,9 +194,8 @@ static struct cn_chain *find_ancestor(const struct cn_core *core, const struct c
     uint32_t founded = cn_chains_founded(core);
     for (uint32_t splits = chain->row.splits; founded != 0 && splits-- > 0;) {
         struct cn_chain *copy = cn_chain_get(core, pl_split_ancestor(founded, chain->id, splits));
-        if (copy != NULL && copy != chain && copy->role == CN_ROLE_NONE &&
-            may_be_source(core, copy) && cn_copy_splits(core, copy) <= splits &&
-            passes(core, chain, copy))
+        if (copy != NULL && copy != chain && is_stale(copy) && may_be_source(core, copy) &&
+            cn_copy_splits(core, copy) <= splits && passes(core, chain, copy))
             return copy;
     }
     return NULL;
@@ -222,38 +227,31 @@ bool cn_needs_share_of(const struct cn_core *core, const struct cn_chain *chain,
             is_ahead(core, source, &chain->row, &restart) || is_share_at_risk(core, chain, source));
 }
 
-/* What the chain has on this disk is replaced only if the source has all of it: it is what an
- * abandoned split or an interrupted job has left. */
-static bool is_better(const struct cn_chain *chain, const struct cn_chain *source)
+/* What the chain has on this disk is written over only if the source is at least as new: it is what
+ * an abandoned split or an interrupted job has left. A complete copy gives way only to another. */
+static bool is_better(const struct cn_core *core, const struct cn_chain *chain,
+                      const struct cn_chain *source)
 {
+    (void)core;
     if ((chain->role != CN_ROLE_NONE && !awaits_resync(chain)) || chain->is_log_kept ||
         chain->is_half || chain->is_halted || chain->is_undeletable || CN_LINEAGE(chain)->is_known)
         return false;
     if (!chain->is_on_disk || is_unfinished(chain))
         return true;
     int order = origin_compare(chain->applied, source->applied);
-    return CN_LINEAGE(source)->is_known && source->is_complete &&
-           (order < 0 || (order == 0 && !chain->is_complete));
+    return CN_LINEAGE(source)->is_known &&
+           (chain->is_complete ? order < 0 && source->is_complete : order <= 0);
 }
 
-/* A joiner's copy counts too, because it is stale again if the resync never begins. */
 bool cn_is_superseded(const struct cn_core *core, const struct cn_chain *chain)
 {
-    uint32_t founded = cn_chains_founded(core);
-    for (uint32_t splits = chain->row.splits; founded != 0 && splits-- > 0;) {
-        struct cn_chain *copy = cn_chain_get(core, pl_split_ancestor(founded, chain->id, splits));
-        if (copy != NULL && copy != chain && (copy->role == CN_ROLE_NONE || awaits_resync(copy)) &&
-            may_be_source(core, copy) && cn_copy_splits(core, copy) <= splits &&
-            is_better(chain, copy))
-            return true;
-    }
-    return false;
+    return find_ancestor(core, chain, is_better) != NULL;
 }
 
 static bool is_to_be_made(const struct cn_core *core, const struct cn_chain *chain,
                           const struct cn_chain *source)
 {
-    return is_better(chain, source) && cn_needs_share_of(core, chain, source) &&
+    return is_better(core, chain, source) && cn_needs_share_of(core, chain, source) &&
            !PLANTED(R62_STALE_COPY_NOT_SPLIT);
 }
 
@@ -302,6 +300,12 @@ bool cn_has_share_to_give(const struct cn_core *core, const struct cn_chain *cop
 {
     return is_unsplit_source(core, copy) &&
            (core->map_version < copy->row.version || has_descendant(core, copy, is_to_be_made));
+}
+
+bool cn_joiner_must_wait(const struct cn_core *core, const struct cn_chain *chain)
+{
+    return cn_split_source(core, chain) != NULL ||
+           (is_stale(chain) && cn_has_share_to_give(core, chain));
 }
 
 bool cn_has_stuck_share(const struct cn_core *core, const struct cn_chain *copy)

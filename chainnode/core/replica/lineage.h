@@ -50,6 +50,8 @@ bool cn_is_superseded(const struct cn_core *core, const struct cn_chain *chain);
 bool cn_has_share_to_give(const struct cn_core *core, const struct cn_chain *copy);
 /* The stale copy from which the chain's copy is to be made now; NULL: there is none. */
 struct cn_chain *cn_split_source(const struct cn_core *core, const struct cn_chain *chain);
+/* The joiner's resync has not begun, and keys have to be copied into its replica or out of it. */
+bool cn_joiner_must_wait(const struct cn_core *core, const struct cn_chain *chain);
 /* Records that `source` cannot read may be the last copies of the chain's keys, and neither chain
  * needs this node in order to serve. */
 bool cn_must_read_whole_share(const struct cn_core *core, const struct cn_chain *chain,

@@ -18,7 +18,7 @@
 
 /* Until the end the new copy is incomplete and has no position, so that it is begun again after a
  * crash. An older copy may have what the source cannot read. So the first pass only writes over it,
- * and a second one replaces it if the first has read everything. */
+ * and a second one replaces it if the first has read all of a complete source. */
 static void begin(struct cn_core *core, struct cn_chain *chain, struct kv_batch *batch)
 {
     struct cn_rescue_job *job = &CN_RESCUE(core)->job;
@@ -157,7 +157,7 @@ void cn_stale_split_write(struct cn_core *core, struct kv_batch *batch)
             next_family(job, source);
         break;
     case CN_JOB_END:
-        if (job->is_merging && has_read_all(job, source)) {
+        if (job->is_merging && source->is_complete && has_read_all(job, source)) {
             begin(core, chain, batch);
             break;
         }

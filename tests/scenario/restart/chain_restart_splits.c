@@ -438,6 +438,143 @@ START_TEST(hidden_keys_do_not_block_the_parent_once_the_child_is_back)
 }
 END_TEST
 
+/* ---- a parent that waits for its resync, or is incomplete ---- */
+
+static size_t keys_of_child(void)
+{
+    size_t count = 0;
+    for (unsigned i = 0; i < KEYS; i++)
+        count += world_chain_of(world, name_of(i)) == 1 ? 1 : 0;
+    return count;
+}
+
+static void assert_keys_survive_restart(void)
+{
+    restart_from(1, 3);
+    world_restart(world, 1);
+    resync_parent();
+    assert_child_has_its_keys();
+}
+
+static void replicate_child_and_prune(void)
+{
+    replicate_child();
+    world_advance(world, PRUNE_US);
+}
+
+static bool loses_resyncs(struct world *of, const struct world_message *message, void *context)
+{
+    (void)of;
+    (void)context;
+    const struct wire_message *sent = &message->message;
+    return sent->type != WIRE_SYNC_ITEMS &&
+           (sent->type != WIRE_SYNC_BEGIN || sent->u.sync_begin.chain != 0);
+}
+
+/* Node 3 is the joiner of the parent, but that resync does not begin. */
+static void await_resync_of_parent(void)
+{
+    world->are_resyncs_full = true;
+    world->filter = loses_resyncs;
+    world_row_push(world, 0, "1", 3);
+    world_advance(world, SETTLE_US);
+    ck_assert_int_eq(world_view(world, 3, 0).role, CN_ROLE_JOINER);
+}
+
+START_TEST(a_parent_that_awaits_its_resync_gives_its_keys_to_a_joining_child)
+{
+    miss_split();
+    replicate_child_and_prune();
+    await_resync_of_parent();
+    world_row_push(world, 1, "124", 3);
+    world_advance(world, SETTLE_US);
+    ck_assert(world_view(world, 3, 1).is_syncing);
+    world_row_push(world, 0, "1", 0);
+    assert_keys_survive_restart();
+}
+END_TEST
+
+START_TEST(a_parent_that_awaits_its_resync_gives_its_keys_to_a_restarted_child)
+{
+    miss_split();
+    replicate_child_and_prune();
+    await_resync_of_parent();
+    assert_keys_survive_restart();
+}
+END_TEST
+
+/* Node 3 has no space to prepare the child, and fails. */
+static void miss_half_prepared_split(void)
+{
+    world_event(world, 3, &(struct cn_event){.kind = CN_EVENT_SPACE, .is_full = true});
+    world_prepare(world);
+    world_advance(world, SETTLE_US);
+    ck_assert(world_view(world, 3, 1).is_syncing);
+    miss_split();
+    replicate_child_and_prune();
+}
+
+START_TEST(a_half_prepared_child_hides_no_keys_of_an_incomplete_parent)
+{
+    miss_half_prepared_split();
+    await_resync_of_parent();
+    world_row_push(world, 0, "1", 0);
+    assert_keys_survive_restart();
+}
+END_TEST
+
+static bool orders_deletion(struct world *of, uint32_t node, const struct wire_heartbeat *beat,
+                            void *context)
+{
+    const uint32_t *chain = context;
+    of->gives_up_old = node == 3 && beat->old_chain == *chain;
+    return false;
+}
+
+/* Node 3 crashes when that replica is flagged as incomplete and has at most so many objects. */
+static void interrupt_deletion(uint32_t chain, size_t objects)
+{
+    world->on_beat = orders_deletion;
+    world->on_beat_context = &chain;
+    for (unsigned i = 0; !world_view(world, 3, chain).is_syncing ||
+                         world_rows(world, 3, CN_FAMILY_OBJECTS, chain) > objects;
+         i++) {
+        ck_assert_uint_lt(i, 2000);
+        world_advance(world, 2000);
+    }
+    world->on_beat = NULL;
+    world->on_beat_context = NULL;
+    world->gives_up_old = false;
+    world_crash(world, 3, SIZE_MAX);
+    world_restart(world, 3);
+    world_push_all(world);
+    world_advance(world, SETTLE_US);
+}
+
+START_TEST(a_prepared_child_keeps_the_records_that_an_incomplete_parent_lacks)
+{
+    miss_prepared_split();
+    interrupt_deletion(1, KEYS);
+    interrupt_deletion(0, 0);
+    restart_from(1, 3);
+    assert_child_has_its_keys();
+}
+END_TEST
+
+START_TEST(a_parent_that_has_given_its_keys_is_resynced_in_the_same_epoch)
+{
+    miss_split();
+    replicate_child_and_prune();
+    await_resync_of_parent();
+    world_row_push(world, 1, "12", 0);
+    world_advance(world, SETTLE_US);
+    ck_assert_uint_eq(world_rows(world, 3, CN_FAMILY_OBJECTS, 1), keys_of_child());
+    world->filter = NULL;
+    world_advance(world, PRUNE_US);
+    ck_assert(world->rows[0].is_synced);
+}
+END_TEST
+
 int main(void)
 {
     const TTest *tests[] = {
@@ -459,6 +596,11 @@ int main(void)
         a_lost_chunk_that_is_unreadable_in_the_parent_is_set_aside_when_it_returns,
         an_operator_can_give_up_lost_keys_that_the_parent_hides,
         hidden_keys_do_not_block_the_parent_once_the_child_is_back,
+        a_parent_that_awaits_its_resync_gives_its_keys_to_a_joining_child,
+        a_parent_that_awaits_its_resync_gives_its_keys_to_a_restarted_child,
+        a_half_prepared_child_hides_no_keys_of_an_incomplete_parent,
+        a_prepared_child_keeps_the_records_that_an_incomplete_parent_lacks,
+        a_parent_that_has_given_its_keys_is_resynced_in_the_same_epoch,
     };
     return fixture_run("chain_restart_splits", tests, ARRAY_COUNT(tests), put_keys);
 }
