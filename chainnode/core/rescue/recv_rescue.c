@@ -431,7 +431,9 @@ static void take_order(struct cn_core *core, const struct cn_event *event,
         set_state(core, event->conn, ask->request, aside, WIRE_COPY_RECOVERED);
     else if (is_unreadable && has_object_lock(core))
         refuse(core, event, ERR_PROTECTED,
-               "some records of the copy cannot be read, and they may be locked versions");
+               "some records of the copy cannot be read, and they may be locked versions; restart "
+               "the node to try the reads again, or run catena admin recover, then start the node "
+               "empty and keep its old directory");
     else if (ask->locked != aside->copy.locked)
         refuse(core, event, ERR_PROTECTED, "the copy has locked versions that were not recovered");
     else if (core->stored_level >= FEATURES_RETIRED)

@@ -1,4 +1,5 @@
 /* What a node refuses of an operator who reads, recovers or discards a set-aside copy (R62). */
+#include "base/text.h"
 #include "chainnode/core/format/rows_sum.h"
 #include "tests/scenario/chain/lib/set_aside_copy.h"
 
@@ -251,7 +252,12 @@ START_TEST(an_unreadable_copy_is_not_discarded_while_any_bucket_has_object_lock)
     world->object_lock = true;
     world->time_ms = world->clock_ms = 1000;
     push_map();
-    assert_refused(world, aside_ask(aside_order(copy, WIRE_RESCUE_DISCARD)), ERR_PROTECTED);
+    uint64_t request = aside_ask(aside_order(copy, WIRE_RESCUE_DISCARD));
+    assert_refused(world, request, ERR_PROTECTED);
+    struct slice text = world_reply(world, request)->u.refused.text;
+    char said[300];
+    text_format(said, sizeof said, "%.*s", (int)text.length, (const char *)text.data);
+    ck_assert_ptr_nonnull(strstr(said, "start the node empty"));
     world_advance(world, SETTLE_US);
     assert_first_object(copy, "lost-b");
 }

@@ -271,6 +271,27 @@ START_TEST(status_says_that_a_stale_replica_waits_for_a_child_chain)
 }
 END_TEST
 
+static void report_an_unreadable_copy(const struct world_node *node, struct wire_heartbeat *beat)
+{
+    (void)node;
+    beat->set_aside.flags = WIRE_COPY_UNREADABLE;
+}
+
+START_TEST(status_says_what_to_do_with_an_unreadable_copy_that_cannot_be_discarded)
+{
+    struct text text;
+    text_init(&text);
+    world_init(&world);
+    world_start(&world, 3, 1);
+    world.on_beat = report_an_unreadable_copy;
+    world_run(&world, 1000000);
+    cm_rescue_print(world.core, &text);
+    ck_assert_ptr_nonnull(strstr(text_cstr(&text), "has object lock, start the node empty"));
+    text_release(&text);
+    world_release(&world);
+}
+END_TEST
+
 enum { OPEN_LOSS = WIRE_REPORT_CORRUPT | WIRE_REPORT_LOST | WIRE_REPORT_SEEKS };
 
 /* The head of a chain of three nodes lacks records, and the tail has come back. Returns the tail.
@@ -417,6 +438,7 @@ SUITE_MAIN("cm_rescue", a_restart_that_cursors_cannot_show_ends_all_feeds_before
            a_stale_replica_waits_until_a_restarted_head_has_said_what_it_lacks,
            a_node_that_cannot_set_its_copy_aside_makes_way_for_another_joiner,
            status_says_that_a_stale_replica_waits_for_a_child_chain,
+           status_says_what_to_do_with_an_unreadable_copy_that_cannot_be_discarded,
            later_rows_a_snapshot_and_a_new_leader_keep_the_position_of_the_restart,
            a_lost_history_is_discarded_by_a_record_that_names_its_restart,
            a_restart_waits_until_the_node_has_reported_its_position,
