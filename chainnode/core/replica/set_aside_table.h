@@ -9,13 +9,13 @@
 #include "chainnode/core/types/cn_internal.h"
 
 struct cn_set_aside {
-    struct wire_copy copy; /* WIRE_COPY_UNREADABLE is not stored: each start tries again */
-    uint32_t splits;       /* of its chain when it was set aside */
-    bool is_dirty;         /* an operator's order has changed it */
-    bool is_undeletable;   /* discarded, but some of its records can be neither read nor deleted */
-    bool is_walked;        /* an operator has begun to list its objects */
-    bool is_walk_outdated; /* a chain was restarted after the last such listing began */
-    struct {               /* an operator's DISCARD that waits for the masters' order (R147) */
+    struct wire_copy copy;  /* WIRE_COPY_UNREADABLE is not stored: each start tries again */
+    uint32_t splits;        /* of its chain when it was set aside */
+    bool is_dirty;          /* an operator's order has changed it */
+    bool is_undeletable;    /* discarded, but some of its records can be neither read nor deleted */
+    uint64_t walk_conn;     /* the newest connection on which an operator has listed its objects */
+    uint64_t outdated_conn; /* walk_conn when a chain last dropped data; 0: none */
+    struct {                /* an operator's DISCARD that waits for the masters' order (R147) */
         uint64_t conn;
         uint64_t request;
         uint64_t until_us; /* 0: there is none */

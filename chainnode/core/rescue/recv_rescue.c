@@ -238,10 +238,8 @@ static void read_next(struct cn_core *core, const struct cn_event *event,
         refuse(core, event, ERR_INVALID, "the key is not UTF-8");
         return;
     }
-    if (ask->bucket == 0) {
-        aside->is_walked = true;
-        aside->is_walk_outdated = false;
-    }
+    if (event->conn > aside->walk_conn)
+        aside->walk_conn = event->conn;
     struct id128 made = {ask->made.epoch, ask->made.lsn};
     struct cn_key from = cn_key_part(ask->number, ask->bucket, ask->key, made, 0);
     struct found found = {0};
@@ -406,11 +404,12 @@ void cn_recovered_check_row(struct cn_core *core, const struct cn_chain *chain,
         return;
     size_t cursor = 0;
     for (struct cn_set_aside *aside; (aside = map_next(copies, &cursor, NULL)) != NULL;) {
-        aside->is_walk_outdated = aside->is_walked;
-        if (aside->copy.state != WIRE_COPY_RECOVERED)
-            continue;
-        if (aside->discard.until_us != 0)
+        bool is_recovered = aside->copy.state == WIRE_COPY_RECOVERED;
+        aside->outdated_conn = aside->walk_conn;
+        if (aside->discard.until_us != 0 && (is_recovered || aside->copy.locked > 0))
             end_discard(core, aside, "a chain was restarted, so the copy must be recovered again");
+        if (!is_recovered)
+            continue;
         aside->copy.state = WIRE_COPY_SET_ASIDE;
         cn_set_aside_put(aside, cn_stored_map_batch(core));
         core->is_map_wanted = true;
@@ -418,6 +417,7 @@ void cn_recovered_check_row(struct cn_core *core, const struct cn_chain *chain,
     }
 }
 
+/* Each walk has a connection of its own, and later connections have higher numbers. */
 static void take_order(struct cn_core *core, const struct cn_event *event,
                        struct cn_set_aside *aside)
 {
@@ -425,8 +425,8 @@ static void take_order(struct cn_core *core, const struct cn_event *event,
     bool is_unreadable = (aside->copy.flags & WIRE_COPY_UNREADABLE) != 0;
     if (ask->step == WIRE_RESCUE_RECOVERED && is_unreadable)
         refuse(core, event, ERR_CORRUPT, "some records of the copy cannot be read");
-    else if (ask->step == WIRE_RESCUE_RECOVERED && aside->is_walk_outdated)
-        refuse(core, event, ERR_BUSY, "a chain was restarted during the recovery; run it again");
+    else if (aside->outdated_conn != 0 && event->conn <= aside->outdated_conn)
+        refuse(core, event, ERR_BUSY, "a chain was restarted during the command; run it again");
     else if (ask->step == WIRE_RESCUE_RECOVERED)
         set_state(core, event->conn, ask->request, aside, WIRE_COPY_RECOVERED);
     else if (is_unreadable && has_object_lock(core))

@@ -3,15 +3,29 @@
 #include "tests/scenario/chain/lib/set_aside_copy.h"
 #include "tests/scenario/restart/restarts.h"
 
-static uint64_t order(enum wire_rescue_step step)
+static uint64_t order(uint64_t conn, enum wire_rescue_step step)
 {
-    return aside_ask(aside_order(aside_listed(), step));
+    struct wire_rescue ask = aside_order(aside_listed(), step);
+    ask.request = ++world->next_request;
+    world_client(world, 1, conn, &(struct wire_message){.type = WIRE_RESCUE, .u.rescue = ask});
+    return ask.request;
+}
+
+/* Each command has a connection of its own. */
+static uint64_t new_conn(void)
+{
+    return ++world->next_request;
+}
+
+static uint64_t begin_walk(uint64_t conn)
+{
+    (void)expect_reply(order(conn, WIRE_RESCUE_NEXT), WIRE_RESCUED);
+    return conn;
 }
 
 static void recover(void)
 {
-    (void)expect_reply(order(WIRE_RESCUE_NEXT), WIRE_RESCUED);
-    (void)expect_reply(order(WIRE_RESCUE_RECOVERED), WIRE_RESCUED);
+    (void)expect_reply(order(begin_walk(new_conn()), WIRE_RESCUE_RECOVERED), WIRE_RESCUED);
     world_advance(world, SETTLE_US);
 }
 
@@ -88,12 +102,38 @@ END_TEST
 
 START_TEST(a_recovery_that_began_before_a_restart_does_not_count)
 {
-    (void)expect_reply(order(WIRE_RESCUE_NEXT), WIRE_RESCUED);
+    uint64_t conn = begin_walk(new_conn());
     restart_from(0, 3);
-    assert_refused(world, order(WIRE_RESCUE_RECOVERED), ERR_BUSY);
+    assert_refused(world, order(conn, WIRE_RESCUE_RECOVERED), ERR_BUSY);
     ck_assert_int_eq(aside_listed().state, WIRE_COPY_SET_ASIDE);
     recover();
     assert_state(WIRE_COPY_RECOVERED);
+}
+END_TEST
+
+START_TEST(a_later_recovery_does_not_make_an_outdated_one_count)
+{
+    uint64_t dialed_first = new_conn();
+    uint64_t outdated = begin_walk(new_conn());
+    (void)begin_walk(dialed_first);
+    restart_from(0, 3);
+    uint64_t later = begin_walk(new_conn());
+    (void)begin_walk(new_conn());
+    assert_refused(world, order(outdated, WIRE_RESCUE_RECOVERED), ERR_BUSY);
+    assert_refused(world, order(dialed_first, WIRE_RESCUE_RECOVERED), ERR_BUSY);
+    ck_assert_int_eq(aside_listed().state, WIRE_COPY_SET_ASIDE);
+    (void)expect_reply(order(later, WIRE_RESCUE_RECOVERED), WIRE_RESCUED);
+}
+END_TEST
+
+START_TEST(a_discard_that_looked_for_locked_versions_before_a_restart_is_refused)
+{
+    uint64_t conn = begin_walk(new_conn());
+    restart_from(0, 3);
+    uint64_t request = order(conn, WIRE_RESCUE_DISCARD);
+    world_advance(world, SETTLE_US);
+    assert_refused(world, request, ERR_BUSY);
+    assert_state(WIRE_COPY_SET_ASIDE);
 }
 END_TEST
 
@@ -118,6 +158,8 @@ int main(void)
         a_restart_of_another_chain_counts_but_a_split_does_not,
         a_restart_of_a_chain_that_the_node_has_never_seen_counts,
         a_recovery_that_began_before_a_restart_does_not_count,
+        a_later_recovery_does_not_make_an_outdated_one_count,
+        a_discard_that_looked_for_locked_versions_before_a_restart_is_refused,
         a_discard_ends_when_the_node_learns_of_a_restart,
     };
     return fixture_run("chain_restart_recovered", tests, ARRAY_COUNT(tests), set_up);
