@@ -56,6 +56,7 @@ enum wire_rescue_step {
     WIRE_RESCUE_RECOVERED, /* every object of the copy exists elsewhere */
     WIRE_RESCUE_DISCARD,   /* `locked` versions were found to exist elsewhere, or have expired */
     WIRE_RESCUE_GIVE_UP,   /* to the head of `chain`: give up its open losses (R144) */
+    WIRE_RESCUE_UNMARK,    /* before a GIVE_UP: the copy no longer counts as recovered */
 };
 
 /* operator -> node. Except for COPIES and GIVE_UP, number, chain and restart_epoch name one

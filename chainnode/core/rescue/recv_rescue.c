@@ -395,6 +395,24 @@ static bool has_new_restart(const struct cn_core *core, const struct cn_chain *c
     return true;
 }
 
+/* Some chain drops data, and with it perhaps what an operator has recovered or found there. */
+static void unmark(struct cn_core *core, struct cn_set_aside *aside)
+{
+    bool is_recovered = aside->copy.state == WIRE_COPY_RECOVERED;
+    aside->outdated_conn = aside->walk_conn;
+    if (aside->discard.until_us != 0 && (is_recovered || aside->copy.locked > 0))
+        end_discard(
+            core, aside,
+            "a chain was restarted or gave up records, so the copy must be recovered again");
+    if (!is_recovered)
+        return;
+    aside->copy.state = WIRE_COPY_SET_ASIDE;
+    cn_set_aside_put(aside, cn_stored_map_batch(core));
+    aside->unmark_token = core->next_token + 1;
+    core->is_map_wanted = true;
+    core->is_beat_wanted = true;
+}
+
 /* The state is stored in one batch with the row, so no crash leaves the row without it. */
 void cn_recovered_check_row(struct cn_core *core, const struct cn_chain *chain,
                             const struct cn_row *row)
@@ -403,18 +421,19 @@ void cn_recovered_check_row(struct cn_core *core, const struct cn_chain *chain,
     if (copies->count == 0 || !has_new_restart(core, chain, row))
         return;
     size_t cursor = 0;
-    for (struct cn_set_aside *aside; (aside = map_next(copies, &cursor, NULL)) != NULL;) {
-        bool is_recovered = aside->copy.state == WIRE_COPY_RECOVERED;
-        aside->outdated_conn = aside->walk_conn;
-        if (aside->discard.until_us != 0 && (is_recovered || aside->copy.locked > 0))
-            end_discard(core, aside, "a chain was restarted, so the copy must be recovered again");
-        if (!is_recovered)
-            continue;
-        aside->copy.state = WIRE_COPY_SET_ASIDE;
-        cn_set_aside_put(aside, cn_stored_map_batch(core));
-        core->is_map_wanted = true;
-        core->is_beat_wanted = true;
-    }
+    for (struct cn_set_aside *aside; (aside = map_next(copies, &cursor, NULL)) != NULL;)
+        unmark(core, aside);
+}
+
+/* No row shows a give-up. Its client asks until a crash cannot bring the mark back. */
+static void take_unmark(struct cn_core *core, const struct cn_event *event,
+                        struct cn_set_aside *aside)
+{
+    unmark(core, aside);
+    if (aside->unmark_token > core->stored_token)
+        refuse(core, event, ERR_BUSY, "the state of a set-aside copy is not stored yet; try again");
+    else
+        (void)answer(core, event);
 }
 
 /* Each walk has a connection of its own, and later connections have higher numbers. */
@@ -426,7 +445,8 @@ static void take_order(struct cn_core *core, const struct cn_event *event,
     if (ask->step == WIRE_RESCUE_RECOVERED && is_unreadable)
         refuse(core, event, ERR_CORRUPT, "some records of the copy cannot be read");
     else if (aside->outdated_conn != 0 && event->conn <= aside->outdated_conn)
-        refuse(core, event, ERR_BUSY, "a chain was restarted during the command; run it again");
+        refuse(core, event, ERR_BUSY,
+               "a chain was restarted or gave up records during the command; run it again");
     else if (ask->step == WIRE_RESCUE_RECOVERED)
         set_state(core, event->conn, ask->request, aside, WIRE_COPY_RECOVERED);
     else if (is_unreadable && has_object_lock(core))
@@ -446,7 +466,7 @@ void cn_recv_rescue(struct cn_core *core, const struct cn_event *event)
 {
     const struct wire_rescue *ask = &event->message->u.rescue;
     struct cn_set_aside *aside = map_get(&CN_RESCUE(core)->set_aside, ask->number);
-    if (ask->step > WIRE_RESCUE_DISCARD)
+    if (ask->step > WIRE_RESCUE_UNMARK)
         refuse(core, event, ERR_UNSUPPORTED, NULL);
     else if (core->map_version == 0)
         refuse(core, event, ERR_NOT_READY, "the node has not heard from the masters yet");
@@ -463,6 +483,8 @@ void cn_recv_rescue(struct cn_core *core, const struct cn_event *event)
         read_next(core, event, aside);
     else if (ask->step == WIRE_RESCUE_CHUNK)
         read_chunk(core, event);
+    else if (ask->step == WIRE_RESCUE_UNMARK)
+        take_unmark(core, event, aside);
     else
         take_order(core, event, aside);
 }

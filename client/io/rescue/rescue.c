@@ -417,6 +417,7 @@ enum catena_status catena_admin_discard(struct catena_client *client,
             "recover, discard the copy with --force",
             copy->is_unreadable
                 ? "some records of the copy cannot be read"
-                : "the copy was not recovered completely, or a chain was restarted since");
+                : "the copy was not recovered completely, or a chain was restarted or gave up "
+                  "records since");
     return walk_end(&walk, status, WIRE_RESCUE_DISCARD, true);
 }

@@ -291,8 +291,21 @@ only_near() { # OBJECT: it is missing, and at most its neighbours with it
     fi
 }
 
+copies_are() { "$catena" admin set-aside --json | jq -e --arg state "$1" '[.copies[].state] == [$state]'; }
+recover_a_copy_of_node_1() {
+    leave_node_1_alone
+    kill_9 node-1
+    start_small 2
+    until_true 60 "the chain is restarted" "$catena" admin chain-restart-from 0 2 --yes
+    for id in 1 3; do start_small "$id"; done
+    until_true 60 "the newer object is set aside" copies_are set-aside
+    exits 0 admin recover
+    healthy
+}
+
 # The same block is corrupt on every replica. It costs its own keys and nothing else (R144).
 give_up() {
+    recover_a_copy_of_node_1
     store_in_records 40 6000
     "$catena" mb other >/dev/null || die "mb"
     restart_all
@@ -316,12 +329,16 @@ give_up() {
     exits 3 admin give-up 1 --yes
     exits 2 admin give-up 0
     says 'LOST .* after data/in/11'
+    copies_are recovered >/dev/null || complain "the copy is not recovered"
     exits 0 admin give-up all --yes
+    copies_are set-aside >/dev/null || complain "a copy counts as recovered after a give-up"
+    exits 10 admin discard all --yes
+    exits 0 admin recover
     healthy 60
     only_near 120
     exits 0 put "$work/in/120" data/in/120
     exits 0 admin scrub --wait
-    "$catena" admin set-aside --json | jq -e '.copies == []' >/dev/null || complain "a replica was set aside"
+    copies_are recovered >/dev/null || complain "another replica was set aside"
 }
 
 # The key log says which records of a returning node are current, also after the loss was declared (R143).

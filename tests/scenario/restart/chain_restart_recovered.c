@@ -1,4 +1,4 @@
-/* A copy counts as recovered only until the next restart of any chain (R62). */
+/* A copy counts as recovered only until the next restart or give-up of any chain (R62). */
 #include "chainnode/core/replica/set_aside_table.h"
 #include "tests/scenario/chain/lib/set_aside_copy.h"
 #include "tests/scenario/restart/restarts.h"
@@ -150,6 +150,20 @@ START_TEST(a_discard_ends_when_the_node_learns_of_a_restart)
 }
 END_TEST
 
+START_TEST(the_order_before_a_give_up_succeeds_once_the_mark_is_gone_from_the_disk)
+{
+    uint64_t walk = begin_walk(new_conn());
+    uint64_t conn = new_conn();
+    assert_refused(world, order(conn, WIRE_RESCUE_UNMARK), ERR_BUSY);
+    world_advance(world, SETTLE_US);
+    (void)expect_reply(order(conn, WIRE_RESCUE_UNMARK), WIRE_RESCUED);
+    assert_refused(world, order(walk, WIRE_RESCUE_RECOVERED), ERR_BUSY);
+    assert_state(WIRE_COPY_SET_ASIDE);
+    recover();
+    assert_state(WIRE_COPY_RECOVERED);
+}
+END_TEST
+
 int main(void)
 {
     const TTest *tests[] = {
@@ -161,6 +175,7 @@ int main(void)
         a_later_recovery_does_not_make_an_outdated_one_count,
         a_discard_that_looked_for_locked_versions_before_a_restart_is_refused,
         a_discard_ends_when_the_node_learns_of_a_restart,
+        the_order_before_a_give_up_succeeds_once_the_mark_is_gone_from_the_disk,
     };
     return fixture_run("chain_restart_recovered", tests, ARRAY_COUNT(tests), set_up);
 }
