@@ -97,7 +97,8 @@ enum cl_op_kind {
     CL_OP_MAP,     /* done when a map of at least `version` is installed */
     CL_OP_LOCK,    /* bucket, key, owner; by `lock_step` (R57):
                       CLAIM    claim_flags, ttl_ms, text = note -> token
-                      RENEW    wait_ms, which the deadline has to leave room for -> token
+                      RENEW    wait_ms, which the deadline has to leave room for -> token;
+                               fence = the token so far, if any: FENCED unless it still holds
                       RELEASE */
     CL_OP_FENCE,   /* bucket, key, owner, fence = token, lock_step FENCE or UNFENCE: in every chain.
                       After any failure it may have happened in some */

@@ -257,6 +257,14 @@ static void commit_again(struct cl_core *core, struct op *op)
     op_wake(core, op);
 }
 
+/* R57: a chain restart can put a holder's claim back in the queue. The head renews it all the same,
+ * because a renewal does not carry the token. */
+static bool has_lost_token(const struct op *op, struct origin token)
+{
+    return op->in.kind == CL_OP_LOCK && op->in.lock_step == WIRE_LOCK_RENEW &&
+           !origin_is_none(op->in.fence) && origin_compare(op->in.fence, token) != 0;
+}
+
 void update_receive(struct cl_core *core, struct request *request,
                     const struct wire_updated *updated)
 {
@@ -275,6 +283,8 @@ void update_receive(struct cl_core *core, struct request *request,
         commit_again(core, op);
         return;
     }
+    if (outcome == ERR_OK && has_lost_token(op, updated->current))
+        outcome = ERR_FENCED;
     struct cl_result result = {
         .err = outcome,
         .version = updated->version,

@@ -146,7 +146,7 @@ static void renewed(void *self, const struct cl_effect *effect)
         claim->token = effect->result.token;
         claim->from_us = topic_world()->now_us;
     } else if (origin_compare(claim->token, effect->result.token) != 0) {
-        fail(holder->lock, claim, "is told another token");
+        report(holder->lock, claim, "is told another token");
     }
     if (origin_is_none(claim->token)) {
         renew(holder, holder->when_renewed);

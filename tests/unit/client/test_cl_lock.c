@@ -68,6 +68,41 @@ START_TEST(a_waiting_renewal_is_no_silence_and_holds_no_update_up)
 }
 END_TEST
 
+static void expect_renewal(struct origin held, struct origin answered, enum err err)
+{
+    struct bench *b = bench_new();
+    bench_submit(b, (struct cl_submit){.kind = CL_OP_LOCK,
+                                       .op = 1,
+                                       .key = slice_of_text("l"),
+                                       .lock_step = WIRE_LOCK_RENEW,
+                                       .owner = {1, 2},
+                                       .fence = held});
+    const struct bench_sent *sent = expect_sent(b, WIRE_LOCK);
+    struct wire_message answer = {.type = WIRE_UPDATED};
+    answer.u.updated = (struct wire_updated){.request = sent->message.u.lock.request,
+                                             .chain = sent->message.u.lock.chain,
+                                             .epoch = BENCH_EPOCH,
+                                             .current = answered};
+    bench_receive(b, sent->peer, &answer);
+    struct origin token = expect_done(b, 1, err)->result.token;
+    ck_assert_int_eq(origin_compare(token, err == ERR_OK ? answered : (struct origin){0}), 0);
+    bench_free(b);
+}
+
+/* After a chain restart, a holder's claim may wait again, and then be granted a second time. */
+START_TEST(a_renewal_fails_unless_the_claim_still_has_its_token)
+{
+    const struct origin none = {0};
+    const struct origin first = {3, 4};
+    const struct origin second = {5, 2};
+    expect_renewal(none, none, ERR_OK);
+    expect_renewal(none, first, ERR_OK);
+    expect_renewal(first, first, ERR_OK);
+    expect_renewal(first, none, ERR_FENCED);
+    expect_renewal(first, second, ERR_FENCED);
+}
+END_TEST
+
 START_TEST(a_fence_stands_when_every_chain_and_every_new_half_has_it)
 {
     struct bench *b = bench_new();
@@ -157,6 +192,7 @@ int main(void)
         a_claim_is_repeated_with_its_number_and_answered_with_a_token,
         a_claim_without_an_answer_may_have_happened,
         a_waiting_renewal_is_no_silence_and_holds_no_update_up,
+        a_renewal_fails_unless_the_claim_still_has_its_token,
         a_fence_stands_when_every_chain_and_every_new_half_has_it,
         a_newer_fence_ends_all_steps,
         fences_are_taken_down_wherever_that_is_possible,
