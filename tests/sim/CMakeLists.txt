@@ -103,6 +103,10 @@ foreach(seed 3512795002 3512795014)
                                                --ticks 20000)
   set_tests_properties(sim_unreadable_${seed} PROPERTIES TIMEOUT 120 LABELS sim)
 endforeach()
+# A child's keys are copied again, over placeholders for chunks that the stale parent still cannot read.
+add_test(NAME sim_placeholder_3513500275 COMMAND catena-sim --seed 3513500275 --events corruption,restart-from
+                                                 --topic locks --splits --snapshots --coding --donors)
+set_tests_properties(sim_placeholder_3513500275 PROPERTIES TIMEOUT 120 LABELS sim)
 # Promise 11: full links cost no replica.
 add_test(NAME sim_overload COMMAND catena-sim --overload --seed 1 --worlds 12)
 set_tests_properties(sim_overload PROPERTIES TIMEOUT 300 LABELS sim COST 500)

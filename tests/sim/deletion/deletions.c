@@ -343,21 +343,25 @@ static bool is_unused_child(const struct trial *trial, uint32_t chain)
 }
 
 /* R62: before a node copies out a child's keys, it deletes what an interrupted copy or split has
- * left. Until the end that replica has no position. */
+ * left. Until the end that replica has no position. A placeholder (R59) has no bytes to compare. */
 static bool is_copied_again(const struct trial *trial, uint32_t chain, const struct row *row)
 {
     struct cn_state_row state;
     if (!read_state(&trial->before, chain, &state) || !state.is_syncing ||
         !origin_is_none(state.committed))
         return false;
+    bool is_placeholder =
+        row->family == CN_FAMILY_CHUNKS && slice_equal(row->value, cn_chunk_placeholder());
     bool is_in_source = false;
     struct buf *key = buf_copy(row->key);
     for (uint32_t older = 0; older < chain && !is_in_source; older++) {
         struct buf *value = NULL;
+        enum err err = ERR_OK;
         bytes_put_u32(key->data, older);
         if (orders_is_ancestor(older, chain) && !has_role(trial->node, older))
-            (void)kv_get(&trial->after, row->family, buf_slice(key), &value);
-        is_in_source = value != NULL && slice_equal(buf_slice(value), row->value);
+            err = kv_get(&trial->after, row->family, buf_slice(key), &value);
+        is_in_source = value != NULL ? slice_equal(buf_slice(value), row->value)
+                                     : is_placeholder && err == ERR_CORRUPT;
         buf_unref(value);
     }
     buf_unref(key);
