@@ -71,6 +71,14 @@ bool cn_row_has_restart(const struct cn_row *row, const struct wire_restart *res
     return false;
 }
 
+/* The lineage record also names a restart for which the copy has only set its own keys aside. That
+ * leaves the copy incomplete, at a position from before the restart. */
+static bool has_taken_part(const struct cn_chain *copy, const struct wire_restart *restart)
+{
+    return restart->epoch <= CN_LINEAGE(copy)->restart_epoch &&
+           (!copy->is_syncing || restart->epoch <= copy->applied.epoch);
+}
+
 /* A restart in both lists is from before the split, because the masters give later ones different
  * epochs. Below feature level 10 they do not; the copy's own history then has to show it. */
 struct wire_restart cn_heir_restart(const struct cn_chain *copy, const struct cn_chain *heir)
@@ -78,7 +86,7 @@ struct wire_restart cn_heir_restart(const struct cn_chain *copy, const struct cn
     const struct cn_row *row = &heir->row;
     uint64_t inherited = 0;
     for (uint32_t i = 0; i < row->restarts_count; i++)
-        if (row->restarts[i].epoch <= CN_LINEAGE(copy)->restart_epoch &&
+        if (has_taken_part(copy, &row->restarts[i]) &&
             cn_row_has_restart(&copy->row, &row->restarts[i]))
             inherited = row->restarts[i].epoch;
     if (PLANTED(R62_NOT_SET_ASIDE))

@@ -266,6 +266,44 @@ START_TEST(a_stale_parent_sets_the_lost_keys_aside_before_it_is_deleted)
 }
 END_TEST
 
+/* Below feature level 10 both restarts can have the same epoch, like one from before the split. */
+static void restart_both_alike(uint32_t node)
+{
+    uint64_t epoch = world->rows[0].epoch + world->rows[1].epoch;
+    for (uint32_t chain = 0; chain < 2; chain++) {
+        world->rows[chain].epoch = epoch;
+        order_restart(chain, node);
+    }
+    ck_assert_mem_eq(world->rows[0].restarts, world->rows[1].restarts, sizeof(struct wire_restart));
+    world_push_all(world);
+    world_advance(world, PRUNE_US);
+}
+
+START_TEST(equal_restarts_of_both_halves_do_not_hide_the_lost_keys_from_a_resync)
+{
+    lose_child();
+    restart_both_alike(3);
+    world_restart(world, 4);
+    join(0, "3", 4);
+    ck_assert_uint_eq(count_set_aside(4, 0), keys_of("lost", 0));
+    ck_assert_uint_eq(count_set_aside(4, 1), keys_of("lost", 1));
+}
+END_TEST
+
+START_TEST(equal_restarts_without_a_position_do_not_hide_the_lost_keys_from_a_deletion)
+{
+    lose_child();
+    start_again(2);
+    world->nodes[2].flags[0] = world->nodes[2].flags[1] = 0; /* it reports no complete replica */
+    restart_both_alike(2);
+    world->gives_up_old = true;
+    start_again(4);
+    world_advance(world, PRUNE_US);
+    ck_assert_uint_eq(world_rows(world, 4, CN_FAMILY_OBJECTS, 0), 0);
+    ck_assert_uint_eq(count_set_aside(4, 1), keys_of("old", 1) + keys_of("lost", 1));
+}
+END_TEST
+
 START_TEST(a_stale_parent_that_was_restarted_first_waits_for_the_child)
 {
     lose_child();
@@ -579,6 +617,8 @@ int main(void)
         a_discard_does_not_give_up_what_a_later_restart_loses,
         a_stale_parent_sets_the_lost_keys_aside_before_its_resync,
         a_stale_parent_sets_the_lost_keys_aside_before_it_is_deleted,
+        equal_restarts_of_both_halves_do_not_hide_the_lost_keys_from_a_resync,
+        equal_restarts_without_a_position_do_not_hide_the_lost_keys_from_a_deletion,
         a_stale_parent_that_was_restarted_first_waits_for_the_child,
         a_node_with_both_halves_sets_each_key_aside_once,
         a_restart_from_before_the_split_loses_no_leftovers,
