@@ -107,6 +107,10 @@ endforeach()
 add_test(NAME sim_placeholder_3513500275 COMMAND catena-sim --seed 3513500275 --events corruption,restart-from
                                                  --topic locks --splits --snapshots --coding --donors)
 set_tests_properties(sim_placeholder_3513500275 PROPERTIES TIMEOUT 120 LABELS sim)
+# The masters are rolled back and rebuilt between the order for a chain restart and its activation.
+add_test(NAME sim_undone_3513500763 COMMAND catena-sim --seed 3513500763 --events restart-from,rollback
+                                            --topic history --drains --coding)
+set_tests_properties(sim_undone_3513500763 PROPERTIES TIMEOUT 120 LABELS sim)
 # Promise 11: full links cost no replica.
 add_test(NAME sim_overload COMMAND catena-sim --overload --seed 1 --worlds 12)
 set_tests_properties(sim_overload PROPERTIES TIMEOUT 300 LABELS sim COST 500)

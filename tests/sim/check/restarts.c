@@ -95,8 +95,11 @@ void restarts_observe(const struct cm_state *state)
             state->chains[restart->chain].active.epoch < restart->epoch)
             continue;
         restart->until_us = all.world->now_us;
+        /* A restore takes only active configurations (R48), and gives them later epochs. */
+        restart->is_undone = state->founding > restart->epoch;
         note_buckets(state);
-        world_trace(all.world, "judge: chain %u is judged again", restart->chain);
+        world_trace(all.world, "judge: chain %u is judged again%s", restart->chain,
+                    restart->is_undone ? ", a restore has undone its restart" : "");
         const struct plan_row *row = &state->chains[restart->chain].active;
         for (uint32_t m = 0; m < row->members_count; m++)
             restart->nodes |= 1U << row->members[m].node;
@@ -143,9 +146,11 @@ const struct restart *restarts_next(struct place place, uint32_t *cursor)
 
 const struct restart *restarts_next_of_chain(uint32_t chain, uint32_t *cursor)
 {
-    while (*cursor < all.count)
-        if (has_chain(&all.restarts[(*cursor)++], chain))
-            return &all.restarts[*cursor - 1];
+    while (*cursor < all.count) {
+        const struct restart *restart = &all.restarts[(*cursor)++];
+        if (!restart->is_undone && has_chain(restart, chain))
+            return restart;
+    }
     return NULL;
 }
 

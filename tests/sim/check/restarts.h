@@ -22,6 +22,7 @@ struct restart {
     bool is_remembered;     /* the feature level lets replicas set aside what it loses (R62) */
     struct origin position; /* of the replica that was used; none if that was incomplete */
     bool lacks_chunks;      /* it has left records whose chunks exist nowhere */
+    bool is_undone;         /* the masters were restored before it became active */
 };
 
 /* A key. The bucket may be named as a snapshot, and stands for all buckets of that name. */
@@ -43,7 +44,8 @@ uint32_t restarts_count(void);
 
 /* The restarts of the key's chain, oldest first; NULL at the end. *cursor starts at 0. */
 const struct restart *restarts_next(struct place place, uint32_t *cursor);
-/* The same for the chains that have had the keys of `chain`: itself and its ancestors. */
+/* The same for the chains that have had the keys of `chain`: itself and its ancestors. It
+ * skips undone restarts, which have not changed the history of any replica. */
 const struct restart *restarts_next_of_chain(uint32_t chain, uint32_t *cursor);
 /* Whether a restart of the key's chain overlaps this time. */
 bool restarted_between(struct place place, uint64_t from_us, uint64_t until_us);
