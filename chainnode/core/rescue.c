@@ -12,6 +12,7 @@
 #include "chainnode/core/resync/structs.h"
 #include "chainnode/core/state/effects.h"
 #include "chainnode/core/state/entry.h"
+#include "chainnode/core/state/membership.h"
 #include "chainnode/core/state/state.h"
 
 enum { PAUSE_US = 10000 };
@@ -122,7 +123,7 @@ static void try_set_aside(struct cn_core *core, struct cn_chain *chain)
         return;
     if (aside == NULL && cn_is_ahead_of_restart(core, chain, &restart) &&
         cn_row_has_live_member(core, &chain->row) && !cn_has_share_to_give(core, chain) &&
-        !core->is_full && make_ready(core, chain)) {
+        !cn_may_have_last_share(core, chain) && !core->is_full && make_ready(core, chain)) {
         aside = cn_set_aside_begin(core, chain, restart);
         cn_chain_changed(chain);
     }
@@ -133,14 +134,38 @@ static void try_set_aside(struct cn_core *core, struct cn_chain *chain)
                                                       .is_incomplete = source != NULL};
 }
 
+/* The heir's newest restart was from the keys that it got from the copy, or they are given up. */
+static bool is_share_settled(const struct cn_core *core, const struct cn_chain *copy,
+                             const struct cn_chain *heir)
+{
+    return cn_has_share_of(core, heir, copy) &&
+           (cn_row_my_index(core, &heir->row) >= 0 ||
+            CN_LINEAGE(heir)->restart_epoch >= cn_restart_epoch(heir));
+}
+
+/* A copy from before the split gives the heir its share first, and its log may have more of it. The
+ * map has to have the coding policies from before the restart (R102). */
+static bool is_ready_for_search(struct cn_core *core, struct cn_chain *copy,
+                                const struct cn_chain *heir)
+{
+    if (!cn_has_missed_split(core, copy, heir))
+        return is_at_rest(copy);
+    return core->map_version >= heir->row.version && cn_split_source(core, heir) == NULL &&
+           make_ready(core, copy);
+}
+
 /* This job comes last, because it skips what the heir's own stale replica has set aside. */
 static void try_leftovers(struct cn_core *core, struct cn_chain *chain)
 {
-    const struct cn_chain *heir = cn_heir_to_search_for(core, chain);
+    const struct cn_chain *heir;
+    while ((heir = cn_heir_to_search_for(core, chain)) != NULL &&
+           is_share_settled(core, chain, heir))
+        cn_leftovers_skip(core, chain, heir);
     if (heir == NULL)
         return;
     CN_RESCUE(core)->waiting++;
-    if (CN_RESCUE(core)->job.kind == CN_JOB_NONE && is_at_rest(chain) && !heir->is_replaying)
+    if (CN_RESCUE(core)->job.kind == CN_JOB_NONE && !heir->is_replaying &&
+        is_ready_for_search(core, chain, heir))
         cn_leftovers_begin(core, chain, heir);
 }
 

@@ -25,17 +25,11 @@ static uint32_t oldest_splits(const struct cn_core *core, const struct cn_chain 
     return splits;
 }
 
-/* The keys of a split that a stale replica has missed are copied out as a whole (lineage.h). */
-static uint32_t newest_splits(const struct cn_core *core, const struct cn_chain *copy)
-{
-    return copy->role == CN_ROLE_NONE ? cn_copy_splits(core, copy) : copy->row.splits;
-}
-
 bool cn_may_have_leftovers(const struct cn_core *core, const struct cn_chain *copy)
 {
     return copy->row.splits > copy->pruned && (copy->is_on_disk || cn_is_serving(copy)) &&
            !copy->is_half && !copy->is_halted && !copy->is_undeletable &&
-           oldest_splits(core, copy) < newest_splits(core, copy);
+           oldest_splits(core, copy) < copy->row.splits;
 }
 
 struct cn_chain *cn_heir_next(const struct cn_core *core, const struct cn_chain *copy,
@@ -44,15 +38,28 @@ struct cn_chain *cn_heir_next(const struct cn_core *core, const struct cn_chain 
     uint32_t founded = cn_chains_founded(core);
     if (founded == 0 || !cn_may_have_leftovers(core, copy))
         return NULL;
-    uint32_t splits = newest_splits(core, copy);
     uint64_t step = (uint64_t)founded << oldest_splits(core, copy);
     uint64_t passed = from > copy->id ? (from - copy->id - 1) / step : 0;
     for (uint64_t id = copy->id + (passed + 1) * step; id < core->chain_count; id += step) {
         struct cn_chain *heir = cn_chain_get(core, (uint32_t)id);
-        if (heir != NULL && pl_split_ancestor(founded, heir->id, splits) != copy->id)
+        if (heir != NULL && pl_split_ancestor(founded, heir->id, copy->row.splits) != copy->id)
             return heir;
     }
     return NULL;
+}
+
+bool cn_has_missed_split(const struct cn_core *core, const struct cn_chain *copy,
+                         const struct cn_chain *heir)
+{
+    uint32_t splits = cn_copy_splits(core, copy);
+    return !cn_is_serving(copy) &&
+           pl_split_ancestor(cn_chains_founded(core), heir->id, splits) == copy->id;
+}
+
+bool cn_has_share_of(const struct cn_core *core, const struct cn_chain *heir,
+                     const struct cn_chain *copy)
+{
+    return CN_COPIED_FROM(heir) == copy->id + 1 && cn_has_missed_split(core, copy, heir);
 }
 
 struct cn_chain *cn_heir_of_key(const struct cn_core *core, const struct cn_chain *copy,
@@ -102,12 +109,24 @@ uint64_t cn_heirs_restarts(const struct cn_core *core, const struct cn_chain *co
     return sum;
 }
 
+/* The position of a copy from before the split belongs to the heir's history too. */
+static bool may_have_lost(const struct cn_core *core, const struct cn_chain *copy,
+                          const struct cn_chain *heir)
+{
+    struct wire_restart restart = cn_heir_restart(copy, heir);
+    if (restart.epoch == 0 || !cn_has_missed_split(core, copy, heir))
+        return restart.epoch != 0;
+    return !PLANTED(R62_STALE_COPY_NOT_SPLIT) &&
+           (CN_RESCUE(core)->has_policies ||
+            wire_may_be_ahead(restart, copy->applied, copy->is_syncing));
+}
+
 struct cn_chain *cn_heir_to_search_for(const struct cn_core *core, const struct cn_chain *copy)
 {
     const struct cn_leftovers *done = CN_LEFTOVERS(copy);
     uint32_t from = done->restarts == cn_heirs_restarts(core, copy) ? done->next_heir : 0;
     struct cn_chain *heir = cn_heir_next(core, copy, from);
-    while (heir != NULL && cn_heir_restart(copy, heir).epoch == 0)
+    while (heir != NULL && !may_have_lost(core, copy, heir))
         heir = cn_heir_next(core, copy, heir->id + 1);
     return heir;
 }

@@ -1,7 +1,8 @@
 /* After a split, a copy of the parent has *leftovers*: the records of the keys that it gave away,
- * until its head has deleted them (R50). The chains that have those keys now are its *heirs*. If an
- * heir is restarted, the leftovers may be the last copy of what it has lost (R62). This file only
- * judges; rescue/leftovers.c sets them aside. */
+ * until its head has deleted them (R50). A copy that has missed the split has all of them. The
+ * chains that have those keys now are its *heirs*. If an heir is restarted, the leftovers may be
+ * the last copy of what it has lost (R62). This file only judges; rescue/leftovers.c sets them
+ * aside. */
 #ifndef CATENA_CHAINNODE_CORE_HEIRS_H
 #define CATENA_CHAINNODE_CORE_HEIRS_H
 
@@ -14,6 +15,13 @@ bool cn_may_have_leftovers(const struct cn_core *core, const struct cn_chain *co
 /* The first heir with a number of at least `from`; NULL: the map has none. */
 struct cn_chain *cn_heir_next(const struct cn_core *core, const struct cn_chain *copy,
                               uint32_t from);
+/* The copy does not serve, and may be from before the split that gave the heir its keys. */
+bool cn_has_missed_split(const struct cn_core *core, const struct cn_chain *copy,
+                         const struct cn_chain *heir);
+/* The copy has missed that split, and this process has copied the heir's keys out of it, except any
+ * that an operator has given up. Since then no resync, deletion or job has changed the heir. */
+bool cn_has_share_of(const struct cn_core *core, const struct cn_chain *heir,
+                     const struct cn_chain *copy);
 /* NULL: the key is the copy's own, or the map lacks its chain. */
 struct cn_chain *cn_heir_of_key(const struct cn_core *core, const struct cn_chain *copy,
                                 uint64_t bucket, struct slice key);

@@ -302,12 +302,6 @@ bool cn_has_share_to_give(const struct cn_core *core, const struct cn_chain *cop
            (core->map_version < copy->row.version || has_descendant(core, copy, is_to_be_made));
 }
 
-bool cn_joiner_must_wait(const struct cn_core *core, const struct cn_chain *chain)
-{
-    return cn_split_source(core, chain) != NULL ||
-           (is_stale(chain) && cn_has_share_to_give(core, chain));
-}
-
 bool cn_has_stuck_share(const struct cn_core *core, const struct cn_chain *copy)
 {
     return (is_unsplit_source(core, copy) && has_descendant(core, copy, cn_is_share_stuck)) ||
@@ -316,16 +310,46 @@ bool cn_has_stuck_share(const struct cn_core *core, const struct cn_chain *copy)
 
 /* ---- what waits ---- */
 
+static bool is_down(const struct cn_core *core, const struct cn_chain *heir)
+{
+    return !cn_row_has_live_member(core, &heir->row) && cn_row_my_index(core, &heir->row) < 0;
+}
+
+/* Without a lineage record a complete heir may only have been prepared, and be behind the copy. */
+static bool is_covered_by(const struct cn_core *core, const struct cn_chain *copy,
+                          const struct cn_chain *heir)
+{
+    if (heir->proof.is_rotten || heir->is_undeletable)
+        return false;
+    return cn_has_share_of(core, heir, copy) ||
+           (heir->is_on_disk && heir->is_complete && !heir->is_syncing &&
+            (CN_LINEAGE(heir)->is_known || origin_compare(heir->applied, copy->applied) >= 0));
+}
+
+/* Older feature levels record no restart, so nothing would be set aside after the wait. */
+bool cn_may_have_last_share(const struct cn_core *core, const struct cn_chain *copy)
+{
+    if (core->features < FEATURES_RESCUE || is_unfinished(copy) || !is_unsplit_source(core, copy))
+        return false;
+    for (const struct cn_chain *heir = copy; (heir = cn_heir_next(core, copy, heir->id + 1));)
+        if (heir->row.epoch != 0 && cn_has_missed_split(core, copy, heir) && is_down(core, heir) &&
+            !is_better(core, heir, copy) && !is_covered_by(core, copy, heir))
+            return true;
+    return false;
+}
+
 /* The copy's chain was restarted since the split, so its replicas may lack the leftovers
  * (heirs.h), and an heir has no live replica, so it is not known yet what that one will lose. */
 static bool awaits_heir(const struct cn_core *core, const struct cn_chain *copy)
 {
+    if (cn_may_have_last_share(core, copy))
+        return true;
     if (copy->row.restarts_count == 0)
         return false;
     const struct wire_restart *newest = &copy->row.restarts[copy->row.restarts_count - 1];
     for (const struct cn_chain *heir = copy; (heir = cn_heir_next(core, copy, heir->id + 1));)
-        if (!cn_row_has_restart(&heir->row, newest) && !cn_row_has_live_member(core, &heir->row) &&
-            cn_row_my_index(core, &heir->row) < 0)
+        if (!cn_row_has_restart(&heir->row, newest) && is_down(core, heir) &&
+            !cn_has_missed_split(core, copy, heir))
             return true;
     return false;
 }
@@ -348,6 +372,14 @@ static bool are_leftovers_needed(const struct cn_core *core, const struct cn_cha
     return cn_may_have_leftovers(core, copy) &&
            (core->map_version < copy->row.version || cn_heir_to_search_for(core, copy) != NULL ||
             awaits_heir(core, copy) || cn_set_aside_is_stuck(core, copy, NULL));
+}
+
+bool cn_joiner_must_wait(const struct cn_core *core, const struct cn_chain *chain)
+{
+    return cn_split_source(core, chain) != NULL ||
+           (is_stale(chain) && cn_has_share_to_give(core, chain)) ||
+           (awaits_resync(chain) && !is_unfinished(chain) && is_unsplit_source(core, chain) &&
+            are_leftovers_needed(core, chain));
 }
 
 static bool is_in_job(const struct cn_core *core, const struct cn_chain *chain)

@@ -50,7 +50,8 @@ bool cn_is_superseded(const struct cn_core *core, const struct cn_chain *chain);
 bool cn_has_share_to_give(const struct cn_core *core, const struct cn_chain *copy);
 /* The stale copy from which the chain's copy is to be made now; NULL: there is none. */
 struct cn_chain *cn_split_source(const struct cn_core *core, const struct cn_chain *chain);
-/* The joiner's resync has not begun, and keys have to be copied into its replica or out of it. */
+/* The joiner's resync has not begun, and keys have to be copied into its replica or out of it, or
+ * it has missed a split and its leftovers (heirs.h) are needed. */
 bool cn_joiner_must_wait(const struct cn_core *core, const struct cn_chain *chain);
 /* Records that `source` cannot read may be the last copies of the chain's keys, and neither chain
  * needs this node in order to serve. */
@@ -63,6 +64,9 @@ bool cn_is_share_stuck(const struct cn_core *core, const struct cn_chain *chain,
 /* The copy has such records of some chain, or leftovers (heirs.h) that it could not read. */
 bool cn_has_stuck_share(const struct cn_core *core, const struct cn_chain *copy);
 
+/* The copy has missed the split of a chain without a live replica, and that chain's copy on this
+ * disk may lack some of its keys. */
+bool cn_may_have_last_share(const struct cn_core *core, const struct cn_chain *copy);
 /* The copy may have the last leftovers (heirs.h) or a stuck share of a chain without a live
  * replica. Nothing is set aside until that chain is back or restarted. */
 bool cn_awaits_child(const struct cn_core *core, const struct cn_chain *copy);

@@ -135,9 +135,11 @@ struct cn_chain_replica {
     struct cn_leftovers leftovers;
     struct cn_key_log key_log;
     bool is_share_unreadable; /* see cn_is_share_stuck; not stored, so each start tries again */
+    uint32_t copied_from;     /* see cn_has_share_of; 1 + that chain, or 0; not stored */
 };
 #define CN_LINEAGE(chain) (&CN_CHAIN_FLOOR(replica, chain)->lineage)
 #define CN_IS_SHARE_UNREADABLE(chain) (CN_CHAIN_FLOOR(replica, chain)->is_share_unreadable)
+#define CN_COPIED_FROM(chain) (CN_CHAIN_FLOOR(replica, chain)->copied_from)
 #define CN_LEFTOVERS(chain) (&CN_CHAIN_FLOOR(replica, chain)->leftovers)
 #define CN_KEY_LOG(chain) (&CN_CHAIN_FLOOR(replica, chain)->key_log)
 

@@ -1,5 +1,6 @@
 #include "chainnode/core/rescue/leftovers.h"
 
+#include "chainnode/core/chunks/references.h"
 #include "chainnode/core/format/rows_codec.h"
 #include "chainnode/core/format/rows_version.h"
 #include "chainnode/core/replica/heirs.h"
@@ -14,8 +15,40 @@ struct leftover {
     bool is_corrupt; /* `row` is unknown */
 };
 
+/* Placeholders and what cannot be read do not count. */
+static uint32_t count_chunks(const struct cn_core *core, uint32_t chain, struct cn_reference of)
+{
+    struct cn_key from = cn_key_chunk(chain, of.upload, 0);
+    struct cn_key to = cn_key_chunk(chain, of.upload, of.count);
+    struct kv_scan chunks =
+        kv_scan_heads(&core->kv, CN_FAMILY_CHUNKS, cn_key_slice(&from), cn_key_slice(&to));
+    uint32_t count = 0;
+    while (kv_scan_next(&chunks))
+        count += kv_scan_length(&chunks) != cn_chunk_placeholder().length ? 1 : 0;
+    kv_scan_abandon(&chunks);
+    return count;
+}
+
+/* A resync brings records before their chunks, so an incomplete copy may have only the record. */
+static bool lacks_chunks(const struct cn_core *core, const struct wire_copy *copy, uint32_t source,
+                         const struct cn_key *key, struct slice value)
+{
+    struct cn_references references;
+    struct cn_reference reference;
+    if ((copy->flags & WIRE_COPY_INCOMPLETE) == 0 ||
+        !cn_references_of_record(CN_FAMILY_OBJECTS, cn_key_slice(key), value, &references))
+        return false;
+    while (cn_references_next(&references, &reference)) {
+        uint32_t count = count_chunks(core, copy->number, reference);
+        if (count < reference.count && count < count_chunks(core, source, reference))
+            return true;
+    }
+    return false;
+}
+
 /* The heir's own stale replica on this disk may have had the same object. */
-static bool is_set_aside(const struct cn_core *core, const struct leftover *leftover)
+static bool is_set_aside(const struct cn_core *core, const struct cn_chain *source,
+                         const struct leftover *leftover)
 {
     bool is_there = false;
     size_t cursor = 0;
@@ -26,7 +59,8 @@ static bool is_set_aside(const struct cn_core *core, const struct leftover *left
         struct cn_key key = cn_set_aside_key(&aside->copy, &leftover->name, &leftover->row);
         struct buf *value = NULL;
         enum err err = kv_get(&core->kv, CN_FAMILY_OBJECTS, cn_key_slice(&key), &value);
-        is_there = err == ERR_OK && value != NULL;
+        is_there = err == ERR_OK && value != NULL &&
+                   !lacks_chunks(core, &aside->copy, source->id, &key, buf_slice(value));
         buf_unref(value);
     }
     return is_there;
@@ -88,7 +122,7 @@ static const struct cn_chain *lost_by(const struct cn_core *core, const struct c
         return heir;
     bool is_lost = (leftover->row.kind & CN_VERSION_SHOWN) == 0 &&
                    cn_may_be_lost(core, &aside, bucket, &leftover->row, slice_of(NULL, 0));
-    return is_lost && !is_set_aside(core, leftover) ? heir : NULL;
+    return is_lost && !is_set_aside(core, copy, leftover) ? heir : NULL;
 }
 
 const struct cn_chain *cn_leftover_lost_by(const struct cn_core *core, const struct cn_chain *copy,
@@ -108,6 +142,13 @@ static void begin_walk(struct cn_rescue_job *job)
     job->seen.rows = 0;
     job->is_incomplete = false;
     cn_job_rewind(job, job->from);
+}
+
+void cn_leftovers_skip(struct cn_core *core, struct cn_chain *copy, const struct cn_chain *heir)
+{
+    *CN_LEFTOVERS(copy) =
+        (struct cn_leftovers){.restarts = cn_heirs_restarts(core, copy), .next_heir = heir->id + 1};
+    CN_RESCUE(core)->is_look_due = true;
 }
 
 void cn_leftovers_begin(struct cn_core *core, struct cn_chain *copy, const struct cn_chain *heir)

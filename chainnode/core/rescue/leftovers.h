@@ -20,6 +20,8 @@ const struct cn_chain *cn_leftover_lost_by(const struct cn_core *core, const str
 void cn_leftovers_note_discard(struct cn_core *core, struct cn_set_aside *discarded);
 /* The head has nothing to delete before a discard or another restart. */
 bool cn_leftovers_are_resting(const struct cn_core *core, const struct cn_chain *head);
+/* The stale copy need not be searched for this heir, which is the next one. */
+void cn_leftovers_skip(struct cn_core *core, struct cn_chain *copy, const struct cn_chain *heir);
 /* Starts a CN_JOB_LEFTOVERS. No other job may be running. A head rests instead if its copy for this
  * heir is stuck, so it names such an heir last. */
 void cn_leftovers_begin(struct cn_core *core, struct cn_chain *copy, const struct cn_chain *heir);

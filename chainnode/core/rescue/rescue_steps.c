@@ -94,6 +94,7 @@ void cn_job_mark_incomplete(struct cn_chain *chain, struct kv_batch *batch)
     chain->is_complete = false;
     chain->is_syncing = true;
     chain->trust.is_resumable = false;
+    CN_COPIED_FROM(chain) = 0;
     cn_chain_changed(chain);
 }
 

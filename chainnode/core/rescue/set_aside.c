@@ -365,8 +365,12 @@ void cn_discard_write(struct cn_core *core, struct kv_batch *batch)
         if (chain != NULL && chain->role == CN_ROLE_NONE && chain->is_on_disk &&
             (aside->copy.flags & WIRE_COPY_UNREADABLE) != 0 &&
             (!CN_LINEAGE(chain)->is_known ||
-             CN_LINEAGE(chain)->restart_epoch < aside->copy.restart.epoch))
+             CN_LINEAGE(chain)->restart_epoch < aside->copy.restart.epoch)) {
+            const struct cn_chain *source = cn_split_source(core, chain);
+            if (source != NULL)
+                CN_COPIED_FROM(chain) = source->id + 1;
             cn_lineage_put(chain, aside->copy.restart.epoch, aside->splits, batch);
+        }
         job->phase = CN_JOB_DELETE;
         cn_job_rewind(job, job->to);
     }

@@ -97,6 +97,9 @@ static void end(struct cn_core *core, struct cn_chain *chain, const struct cn_ch
         .is_complete = is_complete,
         .is_syncing = !is_complete,
     };
+    /* A restart from this node gives up what it cannot read. */
+    if (!job->has_hidden || cn_row_counts_on_me(core, &chain->row))
+        CN_COPIED_FROM(chain) = source->id + 1;
     chain->pruned = job->splits;
     chain->content.written_ms = source->content.written_ms;
     cn_state_row_put(batch, chain->id, &state);

@@ -90,6 +90,7 @@ uint64_t cn_old_copy_due_us(const struct cn_core *core)
 static void mark(struct cn_core *core, struct cn_chain *chain)
 {
     CN_OLD_COPY(core)->is_marked = true;
+    CN_COPIED_FROM(chain) = 0;
     if (PLANTED(R44_NOT_FLAGGED))
         return;
     chain->is_complete = false;

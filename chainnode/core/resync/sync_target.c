@@ -47,7 +47,6 @@ static void prepare_copy(struct cn_core *core, struct cn_chain *chain,
     chain->is_syncing = !PLANTED(R33_HALF_COPY_COUNTS);
     chain->is_reset_wanted = !PLANTED(R24_NOT_DROPPED);
     chain->pruned = 0; /* the copy may bring such rows */
-    *CN_LEFTOVERS(chain) = (struct cn_leftovers){0};
     chain->trust.is_resumable = false;
     chain->trust.is_unverified = cn_catch_up_is_on(core);
     if (reason == WIRE_RESYNC_DAMAGED && cn_catch_up_is_on(core))
@@ -209,6 +208,8 @@ static void accept_begin(struct cn_core *core, struct cn_chain *chain,
     chain->is_state_dirty = true;
     chain->hollow_lsn = 0;
     *CN_STALE_DONOR(chain) = (struct cn_stale_donor){0};
+    *CN_LEFTOVERS(chain) = (struct cn_leftovers){0};
+    CN_COPIED_FROM(chain) = 0;
     target->state = CN_TARGET_COPYING;
     target->sync = begin->sync;
     target->as_of = begin->base.lsn;

@@ -3,59 +3,7 @@
 #include "chainnode/core/format/rows_codec.h"
 #include "chainnode/core/replica/set_aside_table.h"
 #include "tests/scenario/chain/lib/set_aside_copy.h"
-#include "tests/scenario/restart/restarts.h"
-
-enum { KEYS = 16, PRUNE_US = 5000000 };
-
-static const char *name_of(unsigned i)
-{
-    static char name[16];
-    return text_format(name, sizeof name, "key-%02u", i);
-}
-
-static void put_keys(void)
-{
-    world->tells_deaths = true;
-    begin_to_join();
-    end_joining();
-    for (unsigned i = 0; i < KEYS; i++)
-        put(name_of(i), "x");
-    world_advance(world, SETTLE_US);
-}
-
-/* Node 3 has all keys in its stale replica of chain 0. Node 1 alone serves both halves. */
-static void miss_split(void)
-{
-    world_crash(world, 3, SIZE_MAX);
-    reconfigure("1");
-    ck_assert(world_split_now(world));
-    world_restart(world, 3);
-    world_push_all(world);
-}
-
-static void resync_parent(void)
-{
-    world_row_push(world, 0, "1", 3);
-    world_advance(world, SETTLE_US);
-    ck_assert(world->rows[0].is_synced);
-    world_row_push(world, 0, "13", 0);
-    world_advance(world, PRUNE_US);
-}
-
-static void assert_child_has_its_keys(void)
-{
-    world_advance(world, PRUNE_US);
-    unsigned count = 0;
-    for (unsigned i = 0; i < KEYS; i++) {
-        if (world_chain_of(world, name_of(i)) != 1)
-            continue;
-        uint64_t get = world_get(world, 1, name_of(i));
-        world_run(world);
-        assert_value(world, get, "x");
-        count++;
-    }
-    ck_assert_uint_gt(count, 0);
-}
+#include "tests/scenario/restart/missed_split.h"
 
 START_TEST(the_resync_of_the_parent_keeps_the_keys_of_an_under_replicated_child)
 {
@@ -120,15 +68,6 @@ START_TEST(setting_the_parent_aside_keeps_the_keys_of_an_under_replicated_child)
     assert_child_has_its_keys();
 }
 END_TEST
-
-static void replicate_child(void)
-{
-    world_row_push(world, 1, "1", 2);
-    world_advance(world, SETTLE_US);
-    world_row_push(world, 1, "12", 4);
-    world_advance(world, SETTLE_US);
-    world_row_push(world, 1, "124", 0);
-}
 
 START_TEST(the_keys_of_a_fully_replicated_child_are_not_copied)
 {
@@ -251,15 +190,6 @@ START_TEST(a_prepared_child_keeps_the_records_that_a_scan_of_its_parent_skips)
 }
 END_TEST
 
-static void put_chunks(struct id128 upload)
-{
-    for (unsigned i = 0; i < KEYS; i++) {
-        world_stage(world, 0, name_of(i), upload.low + i, 0, "chunk");
-        world_run(world);
-        expect(world_publish(world, 0, name_of(i), upload.low + i, 1, 5, 5), ERR_OK);
-    }
-}
-
 START_TEST(a_prepared_child_keeps_a_chunk_that_is_corrupt_in_its_parent)
 {
     const struct id128 upload = {0, 77};
@@ -276,23 +206,6 @@ START_TEST(a_prepared_child_keeps_a_chunk_that_is_corrupt_in_its_parent)
     ck_assert(!world_view(world, 3, 1).has_bad_chunks);
 }
 END_TEST
-
-/* From the child's last key on, so that some of its keys can be read. Returns how many it has. */
-static unsigned hide_in_parent(uint32_t node, enum err err)
-{
-    unsigned count = 0;
-    unsigned last = 0;
-    for (unsigned i = 0; i < KEYS; i++) {
-        if (world_chain_of(world, name_of(i)) != 1)
-            continue;
-        last = i;
-        count++;
-    }
-    struct cn_key key = cn_key_object(0, WORLD_BUCKET, slice_of_text(name_of(last)));
-    world->are_disks_broken = true;
-    kv_memory_cut(world->nodes[node].store, CN_FAMILY_OBJECTS, cn_key_slice(&key), err);
-    return count;
-}
 
 START_TEST(a_restart_copies_the_keys_that_the_parent_hid_while_the_child_was_down)
 {
@@ -440,45 +353,12 @@ END_TEST
 
 /* ---- a parent that waits for its resync, or is incomplete ---- */
 
-static size_t keys_of_child(void)
-{
-    size_t count = 0;
-    for (unsigned i = 0; i < KEYS; i++)
-        count += world_chain_of(world, name_of(i)) == 1 ? 1 : 0;
-    return count;
-}
-
 static void assert_keys_survive_restart(void)
 {
     restart_from(1, 3);
     world_restart(world, 1);
     resync_parent();
     assert_child_has_its_keys();
-}
-
-static void replicate_child_and_prune(void)
-{
-    replicate_child();
-    world_advance(world, PRUNE_US);
-}
-
-static bool loses_resyncs(struct world *of, const struct world_message *message, void *context)
-{
-    (void)of;
-    (void)context;
-    const struct wire_message *sent = &message->message;
-    return sent->type != WIRE_SYNC_ITEMS &&
-           (sent->type != WIRE_SYNC_BEGIN || sent->u.sync_begin.chain != 0);
-}
-
-/* Node 3 is the joiner of the parent, but that resync does not begin. */
-static void await_resync_of_parent(void)
-{
-    world->are_resyncs_full = true;
-    world->filter = loses_resyncs;
-    world_row_push(world, 0, "1", 3);
-    world_advance(world, SETTLE_US);
-    ck_assert_int_eq(world_view(world, 3, 0).role, CN_ROLE_JOINER);
 }
 
 START_TEST(a_parent_that_awaits_its_resync_gives_its_keys_to_a_joining_child)
@@ -522,34 +402,6 @@ START_TEST(a_half_prepared_child_hides_no_keys_of_an_incomplete_parent)
     assert_keys_survive_restart();
 }
 END_TEST
-
-static bool orders_deletion(struct world *of, uint32_t node, const struct wire_heartbeat *beat,
-                            void *context)
-{
-    const uint32_t *chain = context;
-    of->gives_up_old = node == 3 && beat->old_chain == *chain;
-    return false;
-}
-
-/* Node 3 crashes when that replica is flagged as incomplete and has at most so many objects. */
-static void interrupt_deletion(uint32_t chain, size_t objects)
-{
-    world->on_beat = orders_deletion;
-    world->on_beat_context = &chain;
-    for (unsigned i = 0; !world_view(world, 3, chain).is_syncing ||
-                         world_rows(world, 3, CN_FAMILY_OBJECTS, chain) > objects;
-         i++) {
-        ck_assert_uint_lt(i, 2000);
-        world_advance(world, 2000);
-    }
-    world->on_beat = NULL;
-    world->on_beat_context = NULL;
-    world->gives_up_old = false;
-    world_crash(world, 3, SIZE_MAX);
-    world_restart(world, 3);
-    world_push_all(world);
-    world_advance(world, SETTLE_US);
-}
 
 START_TEST(a_prepared_child_keeps_the_records_that_an_incomplete_parent_lacks)
 {

@@ -1,0 +1,252 @@
+/* A node's replica of a split's child lacks keys that its stale parent has (R62). */
+#include "chainnode/core/format/disk_chains.h"
+#include "chainnode/core/format/rows_codec.h"
+#include "chainnode/core/replica/set_aside_table.h"
+#include "tests/scenario/restart/missed_split.h"
+
+static size_t rows_set_aside(unsigned family)
+{
+    size_t count = 0;
+    for (uint32_t i = 0; i < 4; i++)
+        count += world_rows(world, 3, family, CN_SET_ASIDE_FIRST + i);
+    return count;
+}
+
+/* The child loses all replicas and is restarted from that node. Then node 3 joins the parent. */
+static void assert_keys_are_set_aside(uint32_t node)
+{
+    ck_assert_uint_eq(world_rows(world, 3, CN_FAMILY_OBJECTS, 0), KEYS);
+    restart_from(1, node);
+    world_restart(world, 1);
+    resync_parent();
+    ck_assert_uint_eq(rows_set_aside(CN_FAMILY_OBJECTS), keys_of_child());
+    ck_assert_uint_eq(cn_set_aside_summary(world->nodes[3].core).waiting, 0);
+}
+
+static void join_child(void)
+{
+    world_row_push(world, 1, "124", 3);
+    world_advance(world, SETTLE_US);
+}
+
+static void half_delete_child(void)
+{
+    miss_split();
+    replicate_child_and_prune();
+    join_child();
+    ck_assert(world->rows[1].is_synced);
+    world_row_push(world, 1, "124", 0);
+    interrupt_deletion(1, 0);
+}
+
+START_TEST(a_half_deleted_child_hides_no_keys_from_its_restart)
+{
+    half_delete_child();
+    assert_keys_are_set_aside(3);
+}
+END_TEST
+
+START_TEST(a_half_deleted_child_hides_no_keys_from_a_restart_elsewhere)
+{
+    half_delete_child();
+    assert_keys_are_set_aside(4);
+}
+END_TEST
+
+static void forget_lineage_of_parent(void)
+{
+    world_crash(world, 3, SIZE_MAX);
+    struct cn_key key = cn_key_state(0);
+    key.bytes[0] = 'l';
+    struct kv_batch *batch = kv_batch_new();
+    kv_batch_delete(batch, CN_FAMILY_META, cn_key_slice(&key));
+    ck_assert_int_eq(kv_memory_apply(world->nodes[3].store, batch), ERR_OK);
+    kv_batch_free(batch);
+    world_restart(world, 3);
+    world->are_resyncs_full = true;
+}
+
+START_TEST(a_joining_child_hides_no_keys_of_a_parent_without_a_lineage_record)
+{
+    miss_split();
+    replicate_child_and_prune();
+    forget_lineage_of_parent();
+    world->filter = loses_resyncs;
+    join_child();
+    assert_keys_are_set_aside(3);
+}
+END_TEST
+
+START_TEST(a_joining_child_hides_no_keys_that_its_parent_could_not_read)
+{
+    miss_split();
+    replicate_child_and_prune();
+    (void)hide_in_parent(3, ERR_CORRUPT);
+    world->are_resyncs_full = true;
+    world->filter = loses_resyncs;
+    join_child();
+    kv_memory_mend(world->nodes[3].store);
+    assert_keys_are_set_aside(3);
+}
+END_TEST
+
+static bool loses_chunks(struct world *of, const struct world_message *message, void *context)
+{
+    (void)of;
+    (void)context;
+    const struct wire_message *sent = &message->message;
+    return sent->type != WIRE_SYNC_ITEMS || sent->u.sync_items.family != CN_FAMILY_CHUNKS;
+}
+
+START_TEST(records_without_their_chunks_hide_no_objects_of_the_parent)
+{
+    put_chunks((struct id128){0, 77});
+    world_advance(world, SETTLE_US);
+    miss_split();
+    replicate_child_and_prune();
+    forget_lineage_of_parent();
+    world->filter = loses_chunks;
+    join_child();
+    ck_assert_uint_eq(world_rows(world, 3, CN_FAMILY_OBJECTS, 1), keys_of_child());
+    restart_from(1, 4);
+    world_advance(world, PRUNE_US);
+    ck_assert_uint_eq(rows_set_aside(CN_FAMILY_CHUNKS), keys_of_child());
+    world_crash(world, 3, SIZE_MAX);
+    world_restart(world, 3);
+    world_push_all(world);
+    world_advance(world, PRUNE_US);
+    ck_assert_uint_eq(rows_set_aside(CN_FAMILY_CHUNKS), keys_of_child());
+}
+END_TEST
+
+/* The parent keeps its replica on node 1. */
+static void lose_child(void)
+{
+    world_row_push(world, 1, "24", 0);
+    world_crash(world, 2, SIZE_MAX);
+    world_crash(world, 4, SIZE_MAX);
+    world_row_push(world, 1, "24", 0);
+    world_advance(world, SETTLE_US);
+}
+
+static void assert_parent_awaits_child(void)
+{
+    world_advance(world, PRUNE_US);
+    ck_assert(!world->rows[0].is_synced);
+    ck_assert_uint_eq(cn_set_aside_summary(world->nodes[3].core).flags, WIRE_COPY_AWAITS_CHILD);
+    restart_from(1, 3);
+    world_advance(world, PRUNE_US);
+    ck_assert(world->rows[0].is_synced);
+    ck_assert_uint_eq(rows_set_aside(CN_FAMILY_OBJECTS), keys_of_child());
+}
+
+START_TEST(a_parent_does_not_join_while_it_may_have_the_last_keys_of_the_child)
+{
+    half_delete_child();
+    lose_child();
+    world_row_push(world, 0, "1", 3);
+    assert_parent_awaits_child();
+}
+END_TEST
+
+START_TEST(a_parent_that_awaits_its_resync_leaves_while_the_child_is_down)
+{
+    half_delete_child();
+    await_resync_of_parent();
+    lose_child();
+    world->filter = NULL;
+    assert_parent_awaits_child();
+}
+END_TEST
+
+START_TEST(an_incomplete_parent_that_has_given_its_keys_does_not_wait_for_the_child)
+{
+    miss_split();
+    replicate_child_and_prune();
+    await_resync_of_parent();
+    lose_child();
+    world->filter = NULL;
+    world_advance(world, PRUNE_US);
+    ck_assert(world->rows[0].is_synced);
+    restart_from(1, 3);
+    assert_child_has_its_keys();
+}
+END_TEST
+
+START_TEST(keys_that_a_restarted_child_got_from_the_parent_are_not_set_aside)
+{
+    miss_split();
+    replicate_child_and_prune();
+    restart_from(1, 3);
+    world_restart(world, 1);
+    resync_parent();
+    assert_child_has_its_keys();
+    ck_assert_uint_eq(rows_set_aside(CN_FAMILY_OBJECTS), 0);
+}
+END_TEST
+
+START_TEST(the_keys_are_set_aside_before_the_parent_is_deleted)
+{
+    half_delete_child();
+    world_row_push(world, 1, "24", 0);
+    restart_from(1, 3);
+    world->gives_up_old = true;
+    world_advance(world, PRUNE_US);
+    ck_assert_uint_eq(world_rows(world, 3, CN_FAMILY_OBJECTS, 0), 0);
+    ck_assert_uint_eq(rows_set_aside(CN_FAMILY_OBJECTS), keys_of_child());
+}
+END_TEST
+
+START_TEST(a_parent_joins_as_soon_as_the_child_is_back)
+{
+    half_delete_child();
+    lose_child();
+    world_row_push(world, 0, "1", 3);
+    world_advance(world, SETTLE_US);
+    ck_assert(world_view(world, 3, 0).is_blocked);
+    world_restart(world, 2);
+    world_row_push(world, 1, "2", 0);
+    world_advance(world, PRUNE_US);
+    ck_assert(world->rows[0].is_synced);
+    ck_assert_uint_eq(rows_set_aside(CN_FAMILY_OBJECTS), 0);
+}
+END_TEST
+
+START_TEST(a_key_that_is_only_in_the_log_of_the_parent_is_set_aside)
+{
+    uint64_t last = world_put(world, 0, name_of(KEYS), "x");
+    world_run(world);
+    assert_outcome(world, last, ERR_OK);
+    world_crash(world, 3, 0);
+    world_restart(world, 3);
+    miss_split();
+    ck_assert_uint_eq(world_chain_of(world, name_of(KEYS)), 1);
+    replicate_child_and_prune();
+    forget_lineage_of_parent();
+    world->filter = loses_resyncs;
+    join_child();
+    ck_assert_uint_eq(world_rows(world, 3, CN_FAMILY_OBJECTS, 0), KEYS);
+    restart_from(1, 4);
+    world_advance(world, PRUNE_US);
+    ck_assert_uint_eq(rows_set_aside(CN_FAMILY_OBJECTS), keys_of_child() + 1);
+}
+END_TEST
+
+int main(void)
+{
+    const TTest *tests[] = {
+        a_half_deleted_child_hides_no_keys_from_its_restart,
+        a_half_deleted_child_hides_no_keys_from_a_restart_elsewhere,
+        a_joining_child_hides_no_keys_of_a_parent_without_a_lineage_record,
+        a_joining_child_hides_no_keys_that_its_parent_could_not_read,
+        records_without_their_chunks_hide_no_objects_of_the_parent,
+        a_parent_does_not_join_while_it_may_have_the_last_keys_of_the_child,
+        a_parent_that_awaits_its_resync_leaves_while_the_child_is_down,
+        an_incomplete_parent_that_has_given_its_keys_does_not_wait_for_the_child,
+        keys_that_a_restarted_child_got_from_the_parent_are_not_set_aside,
+        the_keys_are_set_aside_before_the_parent_is_deleted,
+        a_parent_joins_as_soon_as_the_child_is_back,
+        a_key_that_is_only_in_the_log_of_the_parent_is_set_aside,
+    };
+    return fixture_run("chain_restart_shares", tests, ARRAY_COUNT(tests), put_keys);
+}
