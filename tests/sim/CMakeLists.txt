@@ -103,6 +103,10 @@ foreach(seed 3512795002 3512795014)
                                                --ticks 20000)
   set_tests_properties(sim_unreadable_${seed} PROPERTIES TIMEOUT 120 LABELS sim)
 endforeach()
+# The same with object lock, while a stripe has a corrupt fragment that only a scrub finds.
+add_test(NAME sim_unreadable_3513001119 COMMAND catena-sim --seed 3513001119 --events corruption,restart-from
+                                                --topic retention --splits --bad-reads --snapshots)
+set_tests_properties(sim_unreadable_3513001119 PROPERTIES TIMEOUT 120 LABELS sim)
 # A child's keys are copied again, over placeholders for chunks that the stale parent still cannot read.
 add_test(NAME sim_placeholder_3513500275 COMMAND catena-sim --seed 3513500275 --events corruption,restart-from
                                                  --topic locks --splits --snapshots --coding --donors)

@@ -66,11 +66,12 @@ static bool has_object_lock(const struct cm_state *state)
     return false;
 }
 
-/* The operator waits until the other nodes have everything that the chains need. */
+/* The operator waits until the other nodes have everything that the chains need. A corrupt chunk or
+ * fragment that nobody reads is repaired only after a scrub. */
 static void start_empty(struct sim_process *node, const struct cm_state *state)
 {
     struct world *world = node->world;
-    if (!corruption_is_repaired(world, NULL)) {
+    if (!corruption_is_repaired(world, NULL) || !coding_has_margin(world)) {
         corruption_scrub_all(world);
         return;
     }
@@ -78,8 +79,6 @@ static void start_empty(struct sim_process *node, const struct cm_state *state)
         if (state->chains[c].active.members_count == 1 &&
             state->chains[c].active.members[0].node == node->id)
             return;
-    if (!coding_has_margin(world))
-        return;
     world_trace(world, "operator: start %s empty, because object lock keeps its unreadable copy",
                 node->name);
     fault_kill_node(node, false, RESTART_US);
