@@ -66,6 +66,17 @@ static bool has_object_lock(const struct cm_state *state)
     return false;
 }
 
+/* A chain that was restarted from a blocked copy has not served since. No other node can get a
+ * replica from it, so waiting does not help: the chain has to be restarted again. */
+static bool is_last_replica(const struct sim_process *node, const struct plan_row *row)
+{
+    struct cn_chain_view view;
+    if (row->members_count != 1 || row->members[0].node != node->id)
+        return false;
+    return !cn_core_view(sim_node_core(node), row->chain, &view) || view.role != CN_ROLE_NONE ||
+           !view.is_blocked;
+}
+
 /* The operator waits until the other nodes have everything that the chains need. A corrupt chunk or
  * fragment that nobody reads is repaired only after a scrub. */
 static void start_empty(struct sim_process *node, const struct cm_state *state)
@@ -76,8 +87,7 @@ static void start_empty(struct sim_process *node, const struct cm_state *state)
         return;
     }
     for (uint32_t c = 0; c < state->chain_count; c++)
-        if (state->chains[c].active.members_count == 1 &&
-            state->chains[c].active.members[0].node == node->id)
+        if (is_last_replica(node, &state->chains[c].active))
             return;
     world_trace(world, "operator: start %s empty, because object lock keeps its unreadable copy",
                 node->name);
