@@ -99,8 +99,9 @@ CATENA_API enum catena_status catena_admin_recover(struct catena_client *client,
                                                    struct catena_recovery *ret_recovery);
 /* Has the node delete a set-aside copy. CATENA_PROTECTED: it is not RECOVERED and `is_forced` is
  * false; or, whatever `is_forced` says, it has a version under retention or legal hold that is not
- * protected as well in its own bucket or in the one with that suffix, or it has unreadable records
- * while any bucket has object lock. */
+ * protected as well in its own bucket or in the one with that suffix, or any bucket has object lock
+ * and the node cannot rule out unreadable records. If a forced discard is still refused after
+ * catena_admin_recover, start the node empty and keep its old directory. */
 CATENA_API enum catena_status catena_admin_discard(struct catena_client *client,
                                                    const struct catena_copy *copy,
                                                    const char *suffix, bool is_forced);

@@ -24,6 +24,8 @@ struct cn_set_aside {
     /* MOVING: the checksum of the records that have not left the stale replica (R38). */
     struct content_sum rest;
     bool has_rest;
+    /* UNREADABLE only because of chunks, so `copy.locked` is exact. Not stored. */
+    bool has_all_records;
     /* A copy of leftovers, of which the replica of chain `source` could not read all. Not stored.
      */
     bool is_stuck;

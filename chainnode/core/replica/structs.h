@@ -94,7 +94,7 @@ struct cn_rescue_job {
     bool is_of_head;         /* LEFTOVERS: `from` was a head then */
     bool is_incomplete;      /* some records or chunks were missing or unreadable */
     bool is_merging;         /* SPLIT: `to` still has the records that it had before */
-    bool has_hidden;         /* SPLIT, LEFTOVERS: `from` has records that were not read */
+    bool has_hidden;         /* `from` has unread chunks or (SPLIT, LEFTOVERS) records */
     struct content_sum seen; /* of all records of `from` that were read; LEFTOVERS: only `rows` */
     unsigned step;           /* index in the order of families */
     struct cn_key cursor;    /* the first key that the phase has not finished */

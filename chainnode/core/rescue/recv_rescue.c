@@ -225,6 +225,7 @@ static bool take_first(struct cn_core *core, struct slice key, struct slice valu
 static void mark_unreadable(struct cn_core *core, struct cn_set_aside *aside)
 {
     aside->copy.flags |= WIRE_COPY_UNREADABLE | WIRE_COPY_INCOMPLETE;
+    aside->has_all_records = false;
     aside->is_dirty = true;
     CN_RESCUE(core)->has_dirty = true;
     core->is_beat_wanted = true;
@@ -303,6 +304,13 @@ static bool has_object_lock(const struct cn_core *core)
         if (bucket->has_object_lock)
             return true;
     return false;
+}
+
+/* Of an unreadable copy. Its discard also gives up the keys that are still in a stale parent. */
+static bool has_counted_all_locked(const struct cn_core *core, const struct cn_set_aside *aside)
+{
+    const struct cn_chain *chain = cn_chain_get(core, aside->copy.chain);
+    return aside->has_all_records && chain != NULL && cn_split_source(core, chain) == NULL;
 }
 
 /* The answer does not wait for the disk: after a crash the copy is only undecided again. */
@@ -449,7 +457,7 @@ static void take_order(struct cn_core *core, const struct cn_event *event,
                "a chain was restarted or gave up records during the command; run it again");
     else if (ask->step == WIRE_RESCUE_RECOVERED)
         set_state(core, event->conn, ask->request, aside, WIRE_COPY_RECOVERED);
-    else if (is_unreadable && has_object_lock(core))
+    else if (is_unreadable && has_object_lock(core) && !has_counted_all_locked(core, aside))
         refuse(core, event, ERR_PROTECTED,
                "some records of the copy cannot be read, and they may be locked versions; restart "
                "the node to try the reads again, or run catena admin recover, then start the node "

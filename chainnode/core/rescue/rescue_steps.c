@@ -248,8 +248,7 @@ static bool take_chunk(struct cn_core *core, struct id128 upload, uint32_t index
         return true;
     }
     if (err == ERR_CORRUPT && !has_chunk(core, &to)) {
-        job->has_hidden |= job->kind != CN_JOB_SET_ASIDE;
-        job->is_incomplete |= job->kind == CN_JOB_SET_ASIDE;
+        job->has_hidden = true;
         if (job->kind == CN_JOB_LEFTOVERS)
             return false;
     }

@@ -313,11 +313,15 @@ void cn_set_aside_unreadable(struct cn_core *core, struct cn_chain *chain,
              "set-aside");
 }
 
-/* Records that could not be read stay where they are, so the chain takes no role on this node. */
+/* What could not be read stays where it is, so the chain takes no role on this node. Only the
+ * checksum proves that the job has seen every record. */
 static void end(struct cn_core *core, struct cn_chain *chain, struct cn_set_aside *aside,
                 struct kv_batch *batch)
 {
-    if (CN_RESCUE(core)->job.is_incomplete) {
+    const struct cn_rescue_job *job = &CN_RESCUE(core)->job;
+    if (job->is_incomplete || job->has_hidden) {
+        aside->has_all_records =
+            !job->is_incomplete && aside->has_rest && content_sum_equal(&job->seen, &aside->rest);
         cn_set_aside_unreadable(core, chain, aside);
         return;
     }

@@ -22,6 +22,9 @@
 static void begin(struct cn_core *core, struct cn_chain *chain, struct kv_batch *batch)
 {
     struct cn_rescue_job *job = &CN_RESCUE(core)->job;
+    struct cn_set_aside *aside = cn_set_aside_moving(core, chain->id);
+    if (aside != NULL)
+        aside->has_all_records = false;
     job->is_merging = chain->is_on_disk && !job->is_merging;
     job->seen = (struct content_sum){0};
     cn_entries_reset(core, chain, (struct origin){0}, 0);

@@ -193,8 +193,8 @@ void cm_rescue_print(const struct cm_core *core, struct text *text)
         core, text, is_unreadable,
         "a set-aside copy has unreadable records, and a stale replica that still holds them cannot "
         "rejoin; restart the node to try the reads again, or run catena admin recover, then "
-        "catena admin discard --force; if any bucket has object lock, start the node empty instead "
-        "of the discard, and keep its old directory");
+        "catena admin discard --force; if object lock refuses that, start the node empty, and "
+        "keep its old directory");
     print_nodes(core, text, awaits_child,
                 "a stale replica has keys of a chain that was split off and has no live replica, "
                 "and cannot rejoin; start that chain's nodes, or see catena admin "

@@ -245,13 +245,18 @@ START_TEST(a_copy_with_a_record_that_cannot_be_decoded_is_never_recovered)
 }
 END_TEST
 
-START_TEST(an_unreadable_copy_is_not_discarded_while_any_bucket_has_object_lock)
+static void enable_object_lock(void)
 {
-    struct wire_copy copy = copy_with_a_skipped_record();
     world->versioning = WIRE_VERSIONING_ON;
     world->object_lock = true;
     world->time_ms = world->clock_ms = 1000;
     push_map();
+}
+
+START_TEST(an_unreadable_copy_is_not_discarded_while_any_bucket_has_object_lock)
+{
+    struct wire_copy copy = copy_with_a_skipped_record();
+    enable_object_lock();
     uint64_t request = aside_ask(aside_order(copy, WIRE_RESCUE_DISCARD));
     assert_refused(world, request, ERR_PROTECTED);
     struct slice text = world_reply(world, request)->u.refused.text;
@@ -260,6 +265,107 @@ START_TEST(an_unreadable_copy_is_not_discarded_while_any_bucket_has_object_lock)
     ck_assert_ptr_nonnull(strstr(said, "start the node empty"));
     world_advance(world, SETTLE_US);
     assert_first_object(copy, "lost-b");
+}
+END_TEST
+
+static struct cn_key first_chunk(void)
+{
+    return cn_key_chunk(0, (struct id128){0, ASIDE_UPLOAD}, 0);
+}
+
+static uint64_t ask_discard(void)
+{
+    return aside_ask(aside_order(aside_listed(), WIRE_RESCUE_DISCARD));
+}
+
+START_TEST(object_lock_does_not_keep_a_copy_that_lacks_only_an_unlocked_chunk)
+{
+    buf_unref(return_with_unreadable_chunk(first_chunk()));
+    enable_object_lock();
+    assert_refused(world, aside_ask(aside_order(aside_listed(), WIRE_RESCUE_RECOVERED)),
+                   ERR_CORRUPT);
+    (void)expect_reply(ask_discard(), WIRE_RESCUED);
+    world_advance(world, SETTLE_US);
+    world_row_push(world, 0, "2", 1);
+    world_advance(world, SETTLE_US);
+    ck_assert(world->rows[0].is_synced);
+}
+END_TEST
+
+START_TEST(after_a_start_such_a_copy_is_kept_until_its_records_are_read_again)
+{
+    buf_unref(return_with_unreadable_chunk(first_chunk()));
+    enable_object_lock();
+    world_crash(world, 1, SIZE_MAX);
+    world_restart(world, 1);
+    assert_refused(world, ask_discard(), ERR_BUSY);
+    world_advance(world, SETTLE_US);
+    (void)expect_reply(ask_discard(), WIRE_RESCUED);
+}
+END_TEST
+
+START_TEST(object_lock_keeps_a_copy_with_an_unreadable_chunk_and_hidden_records)
+{
+    struct cn_key kept = cn_key_object(0, WORLD_BUCKET, slice_of_text("kept"));
+    buf_unref(return_with_unreadable_chunk(first_chunk()));
+    enable_object_lock();
+    world_crash(world, 1, SIZE_MAX);
+    world_restart(world, 1);
+    kv_memory_cut(world->nodes[1].store, CN_FAMILY_OBJECTS, cn_key_slice(&kept), ERR_OK);
+    world_advance(world, SETTLE_US);
+    assert_refused(world, ask_discard(), ERR_PROTECTED);
+}
+END_TEST
+
+START_TEST(object_lock_keeps_a_copy_with_an_unreadable_chunk_and_no_checksum)
+{
+    struct cn_key key = cn_key_sum(0);
+    struct kv_batch *batch = kv_batch_new();
+    kv_batch_delete(batch, CN_FAMILY_META, cn_key_slice(&key));
+    ck_assert_int_eq(kv_memory_apply(world->nodes[1].store, batch), ERR_OK);
+    kv_batch_free(batch);
+    buf_unref(return_with_unreadable_chunk(first_chunk()));
+    enable_object_lock();
+    assert_refused(world, ask_discard(), ERR_PROTECTED);
+}
+END_TEST
+
+START_TEST(object_lock_keeps_a_copy_with_an_unreadable_chunk_once_a_listing_skips_a_record)
+{
+    buf_unref(return_with_unreadable_chunk(first_chunk()));
+    enable_object_lock();
+    struct wire_copy copy = aside_listed();
+    store_record(CN_FAMILY_OBJECTS, aside_key(copy, CN_FAMILY_OBJECTS, 0), "?");
+    assert_first_object(copy, "lost-b");
+    assert_refused(world, ask_discard(), ERR_PROTECTED);
+}
+END_TEST
+
+static void lose_locked_objects(void)
+{
+    world->retention = WIRE_PROTECT_COMPLIANCE;
+    enable_object_lock();
+    world_advance(world, SETTLE_US);
+    aside_lose_objects();
+}
+
+/* The client can recover the two small versions, and so finds only those. */
+START_TEST(a_locked_version_with_an_unreadable_chunk_is_not_discarded)
+{
+    buf_unref(return_with_unreadable_chunk(first_chunk()));
+    struct wire_copy copy = aside_listed();
+    ck_assert_uint_eq(copy.locked, ASIDE_OBJECTS);
+    struct wire_rescue chunk = aside_order(copy, WIRE_RESCUE_CHUNK);
+    chunk.upload = (struct id128){0, ASIDE_UPLOAD};
+    assert_refused(world, aside_ask(chunk), ERR_CORRUPT);
+    struct wire_rescue discard = aside_order(copy, WIRE_RESCUE_DISCARD);
+    for (; discard.locked < ASIDE_OBJECTS; discard.locked++)
+        assert_refused(world, aside_ask(discard), ERR_PROTECTED);
+    restart_node();
+    discard.locked = ASIDE_OBJECTS - 1;
+    assert_refused(world, aside_ask(discard), ERR_PROTECTED);
+    ck_assert_uint_eq(aside_listed().locked, ASIDE_OBJECTS);
+    ck_assert(world_view(world, 1, 0).is_blocked);
 }
 END_TEST
 
@@ -294,7 +400,14 @@ int main(void)
         an_operator_can_give_up_records_that_stay_hidden,
         a_copy_with_a_record_that_cannot_be_decoded_is_never_recovered,
         an_unreadable_copy_is_not_discarded_while_any_bucket_has_object_lock,
+        object_lock_does_not_keep_a_copy_that_lacks_only_an_unlocked_chunk,
+        after_a_start_such_a_copy_is_kept_until_its_records_are_read_again,
+        object_lock_keeps_a_copy_with_an_unreadable_chunk_and_hidden_records,
+        object_lock_keeps_a_copy_with_an_unreadable_chunk_and_no_checksum,
+        object_lock_keeps_a_copy_with_an_unreadable_chunk_once_a_listing_skips_a_record,
         a_recovered_copy_stays_readable_until_it_is_discarded,
     };
-    return fixture_run("chain_rescue_errors", tests, ARRAY_COUNT(tests), aside_lose_objects);
+    const TTest *const locked[] = {a_locked_version_with_an_unreadable_chunk_is_not_discarded};
+    return fixture_run("chain_rescue_errors", tests, ARRAY_COUNT(tests), aside_lose_objects) |
+           fixture_run("chain_rescue_locked", locked, ARRAY_COUNT(locked), lose_locked_objects);
 }

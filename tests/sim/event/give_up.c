@@ -14,18 +14,24 @@
 
 enum { RESTART_US = 1000000 };
 
+static void send_order(struct sim_process *node, const struct wire_copy *copy,
+                       enum wire_rescue_step step, uint64_t locked)
+{
+    const struct wire_message order = {.type = WIRE_RESCUE,
+                                       .u.rescue = {.step = (uint8_t)step,
+                                                    .number = copy->number,
+                                                    .chain = copy->chain,
+                                                    .restart_epoch = copy->restart.epoch,
+                                                    .locked = locked}};
+    sim_node_request(node, &order);
+}
+
 static void give_up_copy(struct sim_process *node, const struct wire_copy *copy, bool is_discarded)
 {
-    const struct wire_message order = {
-        .type = WIRE_RESCUE,
-        .u.rescue = {.step = is_discarded ? WIRE_RESCUE_DISCARD : WIRE_RESCUE_RECOVERED,
-                     .number = copy->number,
-                     .chain = copy->chain,
-                     .restart_epoch = copy->restart.epoch,
-                     .locked = copy->locked}};
     if (is_discarded)
         orders_note_discard(node, copy->number);
-    sim_node_request(node, &order);
+    send_order(node, copy, is_discarded ? WIRE_RESCUE_DISCARD : WIRE_RESCUE_RECOVERED,
+               copy->locked);
 }
 
 static bool give_up_copies(struct sim_process *node)
@@ -95,6 +101,22 @@ static void start_empty(struct sim_process *node, const struct cm_state *state)
     sim_node_lose_disk(node);
 }
 
+/* The operator has recovered nothing, so it reports no locked version as found. The node deletes
+ * only in a later step, and the oracles learn only of a discard that it has accepted. */
+static bool try_discard(struct sim_process *node, const struct wire_copy *copy)
+{
+    send_order(node, copy, WIRE_RESCUE_DISCARD, 0);
+    const struct cn_set_aside *aside =
+        map_get(&CN_RESCUE(sim_node_core(node))->set_aside, copy->number);
+    if (aside->discard.until_us == 0 && aside->copy.state != WIRE_COPY_DISCARDING)
+        return false;
+    world_trace(node->world, "operator: discard --force the unreadable copy of chain %u on %s",
+                copy->chain, node->name);
+    archive_note_discard(copy);
+    orders_note_discard(node, copy->number);
+    return true;
+}
+
 bool give_up_unreadable_copies(struct world *world)
 {
     const struct cm_state *state = verify_leader_state(world);
@@ -106,15 +128,14 @@ bool give_up_unreadable_copies(struct world *world)
         struct wire_copy copy;
         if (!find_unreadable_copy(node, &copy))
             continue;
-        if (has_object_lock(state)) { /* the node refuses to discard the copy */
-            start_empty(node, state);
-            return false;
-        }
-        world_trace(world, "operator: discard --force the unreadable copy of chain %u on %s",
-                    copy.chain, node->name);
-        archive_note_discard(&copy);
-        give_up_copy(node, &copy, true);
         is_done = false;
+        if (try_discard(node, &copy) || node->doomed)
+            continue;
+        if (has_object_lock(state) || copy.locked > 0)
+            start_empty(node, state);
+        else
+            world_fail(world, "%s refuses a discard without object lock", node->name);
+        return false;
     }
     return is_done;
 }

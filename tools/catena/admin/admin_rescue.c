@@ -328,8 +328,8 @@ enum cli_exit admin_recover_run(struct cli *cli)
         cli_note(cli, "a copy has unreadable records, and a stale replica that still holds them "
                       "cannot rejoin. Restarting the node tries the reads again. When all that "
                       "can be read is recovered, give up the rest: catena admin discard CHAIN "
-                      "--yes --force. If any bucket has object lock, start the node empty instead, "
-                      "and keep its old directory");
+                      "--yes --force. If object lock refuses that, start the node empty, and "
+                      "keep its old directory");
     release_planned(&recovery.planned);
     catena_copies_release(&copies);
     return exit;

@@ -286,7 +286,7 @@ START_TEST(status_says_what_to_do_with_an_unreadable_copy_that_cannot_be_discard
     world.on_beat = report_an_unreadable_copy;
     world_run(&world, 1000000);
     cm_rescue_print(world.core, &text);
-    ck_assert_ptr_nonnull(strstr(text_cstr(&text), "has object lock, start the node empty"));
+    ck_assert_ptr_nonnull(strstr(text_cstr(&text), "refuses that, start the node empty"));
     text_release(&text);
     world_release(&world);
 }
