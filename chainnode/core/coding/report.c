@@ -199,8 +199,7 @@ void cn_coder_report(struct cn_core *core)
     const struct cn_chain *chain;
     while ((chain = map_next(&core->chains, &cursor, NULL)) != NULL) {
         struct cn_coding_head *head = chain->coding.head;
-        if (chain->row.restarts_count > 0 && chain->role == CN_ROLE_NONE &&
-            cn_stale_copy_is_needed(core, chain))
+        if (cn_may_have_lost_objects(core, chain))
             report->is_rescued = false;
         if (cn_row_my_index(core, &chain->row) != 0)
             continue;

@@ -70,6 +70,8 @@ bool cn_may_have_last_share(const struct cn_core *core, const struct cn_chain *c
 /* The copy may have the last leftovers (heirs.h) or a stuck share of a chain without a live
  * replica. Nothing is set aside until that chain is back or restarted. */
 bool cn_awaits_child(const struct cn_core *core, const struct cn_chain *copy);
+/* The copy may have objects that a restart has lost and that are not set aside yet (R100). */
+bool cn_may_have_lost_objects(const struct cn_core *core, const struct cn_chain *chain);
 /* The stale copy must be neither deleted nor left behind. */
 bool cn_stale_copy_is_needed(const struct cn_core *core, const struct cn_chain *chain);
 /* The row gives this node `role`, which it must not take before rescue.c has done its work. */

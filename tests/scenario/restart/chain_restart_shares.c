@@ -232,6 +232,45 @@ START_TEST(a_key_that_is_only_in_the_log_of_the_parent_is_set_aside)
 }
 END_TEST
 
+static uint64_t rescued_version;
+
+static bool hear_rescued(struct world *of, uint32_t node, const struct wire_heartbeat *beat,
+                         void *context)
+{
+    (void)of;
+    (void)context;
+    if (node == 3 && beat->coding_count > 0 && beat->coding->is_rescued)
+        rescued_version = beat->coding->map_version;
+    return false;
+}
+
+/* R100: the parent's deletion may wait for a coding group, which in turn waits for this report. */
+START_TEST(a_stale_parent_keeps_no_fragments_once_the_keys_of_its_child_are_recovered)
+{
+    miss_split();
+    replicate_child_and_prune();
+    world->coding = (struct wire_coding_policy){.version = ++world->version};
+    world_push_all(world);
+    world->on_beat = hear_rescued;
+    restart_from(1, 4);
+    world_advance(world, PRUNE_US);
+    ck_assert_uint_eq(rows_set_aside(CN_FAMILY_OBJECTS), keys_of_child());
+    ck_assert_uint_lt(rescued_version, world->version);
+    struct wire_message recovered = {
+        .type = WIRE_RESCUE,
+        .u.rescue = {.request = ++world->next_request,
+                     .step = WIRE_RESCUE_RECOVERED,
+                     .number = CN_SET_ASIDE_FIRST,
+                     .chain = 1,
+                     .restart_epoch = world->rows[1].restarts[0].epoch}};
+    world_client(world, 3, 1, &recovered);
+    world_advance(world, PRUNE_US);
+    ck_assert_uint_eq(cn_set_aside_summary(world->nodes[3].core).undecided, 0);
+    ck_assert_uint_eq(world_rows(world, 3, CN_FAMILY_OBJECTS, 0), KEYS);
+    ck_assert_uint_eq(rescued_version, world->version);
+}
+END_TEST
+
 int main(void)
 {
     const TTest *tests[] = {
@@ -247,6 +286,7 @@ int main(void)
         the_keys_are_set_aside_before_the_parent_is_deleted,
         a_parent_joins_as_soon_as_the_child_is_back,
         a_key_that_is_only_in_the_log_of_the_parent_is_set_aside,
+        a_stale_parent_keeps_no_fragments_once_the_keys_of_its_child_are_recovered,
     };
     return fixture_run("chain_restart_shares", tests, ARRAY_COUNT(tests), put_keys);
 }
