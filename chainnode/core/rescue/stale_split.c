@@ -38,6 +38,21 @@ static void begin(struct cn_core *core, struct cn_chain *chain, struct kv_batch 
           job->to, job->from);
 }
 
+/* Without a lineage record the source may be younger than the split. Its outcomes may then be those
+ * of other requests, as a session uses the same numbers in both chains. */
+static bool are_sessions_inherited(const struct cn_chain *source)
+{
+    return CN_LINEAGE(source)->is_known;
+}
+
+/* The copy may have what the session has written, so a retry must not be executed (R11). */
+static void expire_session(struct cn_chain *chain, struct slice key)
+{
+    uint64_t id = key.length >= 4 + 8 ? bytes_get_u64(key.data + 4) : 0;
+    if (id > chain->session_floor)
+        chain->session_floor = id;
+}
+
 static bool copy_record(struct cn_core *core, unsigned family, struct slice key, struct slice value,
                         struct kv_batch *batch)
 {
@@ -56,6 +71,10 @@ static bool copy_record(struct cn_core *core, unsigned family, struct slice key,
     }
     if (!is_of)
         return true;
+    if (family == CN_FAMILY_SESSIONS && !are_sessions_inherited(cn_chain_get(core, job->from))) {
+        expire_session(chain, key);
+        return true;
+    }
     bytes_put_u32(copy.bytes, job->to);
     cn_job_put(batch, family, &copy, value);
     if (family == CN_FAMILY_OBJECTS)
@@ -100,6 +119,8 @@ static void end(struct cn_core *core, struct cn_chain *chain, const struct cn_ch
         .is_complete = is_complete,
         .is_syncing = !is_complete,
     };
+    if (!are_sessions_inherited(source) && chain->session_floor > state.session_floor)
+        state.session_floor = chain->session_floor;
     /* A restart from this node gives up what it cannot read. */
     if (!job->has_hidden || cn_row_counts_on_me(core, &chain->row))
         CN_COPIED_FROM(chain) = source->id + 1;

@@ -90,6 +90,51 @@ START_TEST(a_joining_child_hides_no_keys_that_its_parent_could_not_read)
 }
 END_TEST
 
+static const char *key_of_chain(uint32_t chain)
+{
+    unsigned i = 0;
+    while (world_chain_of(world, name_of(i)) != chain)
+        i++;
+    return name_of(i);
+}
+
+static uint64_t put_in_child(void)
+{
+    return world_put(world, 1, key_of_chain(1), "new");
+}
+
+/* After a split, a session uses the same sequence numbers in both chains. */
+START_TEST(a_child_gets_no_outcomes_from_a_parent_that_may_be_younger_than_the_split)
+{
+    miss_split();
+    world_freeze(world, 1, true); /* so the parent keeps its leftovers */
+    forget_lineage_of_parent();
+    world_row_push(world, 0, "1", 3);
+    world_advance(world, SETTLE_US);
+    world_row_push(world, 0, "13", 0);
+    world_advance(world, SETTLE_US);
+    expect(world_put(world, 0, key_of_chain(0), "y"), ERR_OK);
+    ck_assert_uint_eq(world->seq[0], world->seq[1] + 1);
+    world_advance(world, SETTLE_US);
+    reconfigure("1");
+    forget_lineage_of_parent();
+    ck_assert_uint_eq(world_rows(world, 3, CN_FAMILY_OBJECTS, 0), KEYS);
+    ck_assert_uint_eq(world_rows(world, 3, CN_FAMILY_OBJECTS, 1), 0);
+    restart_from(1, 3);
+    assert_child_has_its_keys();
+
+    uint64_t refused = put_in_child();
+    world_run(world);
+    assert_refused(world, refused, ERR_SESSION_EXPIRED);
+    world->session++;
+    world->seq[1] = 0;
+    expect(put_in_child(), ERR_OK);
+    uint64_t get = world_get(world, 1, key_of_chain(1));
+    world_run(world);
+    assert_value(world, get, "new");
+}
+END_TEST
+
 static bool loses_chunks(struct world *of, const struct world_message *message, void *context)
 {
     (void)of;
@@ -278,6 +323,7 @@ int main(void)
         a_half_deleted_child_hides_no_keys_from_a_restart_elsewhere,
         a_joining_child_hides_no_keys_of_a_parent_without_a_lineage_record,
         a_joining_child_hides_no_keys_that_its_parent_could_not_read,
+        a_child_gets_no_outcomes_from_a_parent_that_may_be_younger_than_the_split,
         records_without_their_chunks_hide_no_objects_of_the_parent,
         a_parent_does_not_join_while_it_may_have_the_last_keys_of_the_child,
         a_parent_that_awaits_its_resync_leaves_while_the_child_is_down,
