@@ -102,6 +102,16 @@ static bool is_exact(const struct cn_rescue_job *job, const struct cn_chain *sou
            !source->is_log_broken && has_read_all(job, source);
 }
 
+/* The newest restart that none of the new copy's records has missed. A source that has only set its
+ * own records aside for a restart does not speak for those of an older copy. */
+static uint64_t known_restart(const struct cn_rescue_job *job, const struct cn_chain *source)
+{
+    uint64_t epoch = CN_LINEAGE(source)->restart_epoch;
+    if (job->is_merging && source->is_syncing && source->applied.epoch < epoch)
+        return source->applied.epoch;
+    return epoch;
+}
+
 static void end(struct cn_core *core, struct cn_chain *chain, const struct cn_chain *source,
                 struct kv_batch *batch)
 {
@@ -129,7 +139,7 @@ static void end(struct cn_core *core, struct cn_chain *chain, const struct cn_ch
     cn_state_row_put(batch, chain->id, &state);
     cn_content_write(core, chain, &state, batch);
     if (CN_LINEAGE(source)->is_known)
-        cn_lineage_put(chain, CN_LINEAGE(source)->restart_epoch, job->splits, batch);
+        cn_lineage_put(chain, known_restart(job, source), job->splits, batch);
 }
 
 /* No lineage record and no lsn, so the copy is still to be made. The epoch says which restarts it
@@ -137,7 +147,8 @@ static void end(struct cn_core *core, struct cn_chain *chain, const struct cn_ch
 static void end_stuck(struct cn_core *core, struct cn_chain *chain, const struct cn_chain *source,
                       struct kv_batch *batch)
 {
-    const struct cn_state_row state = {.committed.epoch = CN_LINEAGE(source)->restart_epoch,
+    const struct cn_state_row state = {.committed.epoch =
+                                           known_restart(&CN_RESCUE(core)->job, source),
                                        .epoch = chain->epoch,
                                        .is_syncing = true};
     cn_state_row_put(batch, chain->id, &state);

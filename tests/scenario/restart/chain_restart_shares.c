@@ -316,6 +316,40 @@ START_TEST(a_stale_parent_keeps_no_fragments_once_the_keys_of_its_child_are_reco
 }
 END_TEST
 
+/* Node 3 fails when it has copied the records of the child, but not yet marked it as complete. */
+static void interrupt_preparation(void)
+{
+    world_prepare(world);
+    ck_assert(world_wait_prepared(world));
+    world_advance(world, SETTLE_US);
+    world_crash(world, 3, SIZE_MAX);
+    struct kv_batch *batch = kv_batch_new();
+    cn_state_row_put(batch, 1, &(struct cn_state_row){.is_syncing = true});
+    ck_assert_int_eq(kv_memory_apply(world->nodes[3].store, batch), ERR_OK);
+    kv_batch_free(batch);
+    reconfigure("1");
+}
+
+START_TEST(a_prepared_child_is_set_aside_although_its_parent_was_before_the_split)
+{
+    interrupt_preparation();
+    restart_from(0, 4);
+    world_restart(world, 3);
+    world_push_all(world);
+    world_advance(world, SETTLE_US);
+    ck_assert_uint_eq(rows_set_aside(CN_FAMILY_OBJECTS), KEYS);
+    world_crash(world, 3, SIZE_MAX);
+    ck_assert(world_split_now(world));
+    ck_assert_uint_eq(world_rows(world, 3, CN_FAMILY_OBJECTS, 1), keys_of_child());
+    world_restart(world, 3);
+    world_row(world, 1, (const uint32_t[]){4}, 1, 3);
+    world_push_all(world);
+    world_advance(world, PRUNE_US);
+    ck_assert(world->rows[1].is_synced);
+    ck_assert_uint_eq(rows_set_aside(CN_FAMILY_OBJECTS), KEYS + keys_of_child());
+}
+END_TEST
+
 int main(void)
 {
     const TTest *tests[] = {
@@ -333,6 +367,7 @@ int main(void)
         a_parent_joins_as_soon_as_the_child_is_back,
         a_key_that_is_only_in_the_log_of_the_parent_is_set_aside,
         a_stale_parent_keeps_no_fragments_once_the_keys_of_its_child_are_recovered,
+        a_prepared_child_is_set_aside_although_its_parent_was_before_the_split,
     };
     return fixture_run("chain_restart_shares", tests, ARRAY_COUNT(tests), put_keys);
 }
