@@ -7,7 +7,8 @@
 #include "chainnode/core/replica/set_aside_table.h"
 #include "chainnode/core/types/cn_internal.h"
 
-/* `value` is that of the record with this key and version. False: it cannot be read. */
+/* `value` is that of the record with this key and version. False: it, or a part that it
+ * completes, cannot be read. The puts that can be read are still set aside. */
 bool cn_set_aside_intents(struct cn_core *core, struct cn_set_aside *aside, struct slice key,
                           struct origin version, struct slice value, struct kv_batch *batch);
 

@@ -296,39 +296,119 @@ static const struct wire_message *ask_copy(struct wire_copy copy, enum wire_resc
     return expect_reply(aside_ask(request), WIRE_RESCUED);
 }
 
-START_TEST(committed_puts_that_a_lost_replica_never_resolved_are_set_aside)
+/* Node 1 stops with the only intent of a put and of a completion with two parts. */
+static void lose_unresolved_puts(bool has_position)
 {
-    uint8_t choice[WIRE_CHOICE_BYTES];
-    wire_choice_encode(&(struct wire_choice){.number = 1}, choice);
+    uint8_t choices[2 * WIRE_CHOICE_BYTES];
+    wire_choice_encode(&(struct wire_choice){.number = 1}, choices);
+    wire_choice_encode(&(struct wire_choice){.number = 2}, choices + WIRE_CHOICE_BYTES);
     set_members(HOME, "1");
     expect(world_open(world, HOME, home_key_2, 5), ERR_OK);
     expect(world_part(world, HOME, home_key_2, 5, 1, ASIDE_UPLOAD, "part"), ERR_OK);
+    expect(world_part(world, HOME, home_key_2, 5, 2, ASIDE_UPLOAD + 1, "rest"), ERR_OK);
     struct attempt *attempt = attempt_new();
     add(attempt, WIRE_ACTION_DELETE, other_key, NULL);
     add(attempt, WIRE_ACTION_PUT, home_key, "only copy");
     struct wire_txn_part *part = add(attempt, WIRE_ACTION_COMPLETE, home_key_2, NULL);
-    attempt->payloads[2] = slice_of(choice, sizeof choice);
+    attempt->payloads[2] = slice_of(choices, sizeof choices);
     part->checksum = checksum_bytes(attempt->payloads[2]);
     part->multi.low = 5;
-    part->part = 1;
+    part->part = 2;
     expect(prepare(attempt), ERR_OK);
     world_crash(world, 1, 0);
     expect(commit(attempt), ERR_OK);
-    restart_from(HOME, "2", world_view(world, 2, HOME).applied);
+    restart_from(HOME, "2", has_position ? world_view(world, 2, HOME).applied : (struct origin){0});
     ck_assert_ptr_nonnull(strstr(text_cstr(&world->alarms), "TRANSACTION_TORN"));
     text_clear(&world->alarms);
     assert_finished();
+}
+
+static struct wire_copy return_with_both_puts(uint64_t objects)
+{
     world_restart(world, 1);
     world_advance(world, INTENT_US);
-
     struct wire_copy copy = aside_listed();
-    ck_assert(copy.objects == 2 && copy.flags == 0);
+    ck_assert_int_eq(copy.state, WIRE_COPY_SET_ASIDE);
+    ck_assert_uint_eq(copy.objects, objects);
+    const struct wire_message *reply = ask_copy(copy, WIRE_RESCUE_CHUNK, home_key_2);
+    ck_assert(slice_equal(buf_slice(reply->payload), slice_of_text("part")));
+    return copy;
+}
+
+START_TEST(committed_puts_that_a_lost_replica_never_resolved_are_set_aside)
+{
+    lose_unresolved_puts(true);
+    struct wire_copy copy = return_with_both_puts(2);
+    ck_assert_uint_eq(copy.flags, 0);
     const struct wire_message *reply = ask_copy(copy, WIRE_RESCUE_NEXT, home_key);
     ck_assert(slice_equal(buf_slice(reply->payload), slice_of_text("only copy")));
     reply = ask_copy(copy, WIRE_RESCUE_NEXT, home_key_2);
     ck_assert_uint_eq(reply->u.rescued.object.checksum, checksum_bytes(buf_slice(reply->payload)));
-    reply = ask_copy(copy, WIRE_RESCUE_CHUNK, home_key_2);
-    ck_assert(slice_equal(buf_slice(reply->payload), slice_of_text("part")));
+}
+END_TEST
+
+static struct cn_key second_part(void)
+{
+    return cn_key_part(HOME, WORLD_BUCKET, slice_of_text(home_key_2), (struct id128){0, 5}, 2);
+}
+
+static void stop_at_unreadable_copy(void)
+{
+    world_advance(world, INTENT_US);
+    ck_assert_uint_ne(aside_listed().flags & WIRE_COPY_UNREADABLE, 0);
+    ck_assert(world_view(world, 1, HOME).is_blocked);
+    world_crash(world, 1, SIZE_MAX);
+}
+
+/* The part is readable again afterwards. */
+static void return_with_unreadable_part(uint64_t objects)
+{
+    struct cn_key key = second_part();
+    struct buf *record;
+    world->are_disks_broken = true;
+    world_restart(world, 1);
+    ck_assert_int_eq(kv_get(&world->nodes[1].kv, CN_FAMILY_MULTI, cn_key_slice(&key), &record),
+                     ERR_OK);
+    ck_assert(kv_memory_damage(world->nodes[1].store, CN_FAMILY_MULTI, cn_key_slice(&key)));
+    world_advance(world, SETTLE_US);
+    ck_assert_uint_eq(aside_listed().objects, objects);
+    stop_at_unreadable_copy();
+    struct kv_batch *batch = kv_batch_new();
+    kv_batch_put(batch, CN_FAMILY_MULTI, cn_key_slice(&key), buf_slice(record), NULL);
+    ck_assert_int_eq(kv_memory_apply(world->nodes[1].store, batch), ERR_OK);
+    kv_batch_free(batch);
+    buf_unref(record);
+}
+
+START_TEST(a_lost_completion_is_set_aside_when_its_part_can_be_read_again)
+{
+    lose_unresolved_puts(true);
+    return_with_unreadable_part(1);
+    (void)return_with_both_puts(2);
+}
+END_TEST
+
+START_TEST(a_lost_completion_is_set_aside_although_a_scan_misses_its_part)
+{
+    lose_unresolved_puts(true);
+    struct cn_key key = second_part();
+    world->are_disks_broken = true;
+    world_restart(world, 1);
+    kv_memory_cut(world->nodes[1].store, CN_FAMILY_MULTI, cn_key_slice(&key), ERR_OK);
+    stop_at_unreadable_copy();
+    kv_memory_mend(world->nodes[1].store);
+    (void)return_with_both_puts(2);
+}
+END_TEST
+
+/* The first attempt moves the readable part (R102), and the two objects of the set-up. */
+START_TEST(a_lost_completion_finds_the_parts_that_an_earlier_attempt_has_set_aside)
+{
+    world->coding = (struct wire_coding_policy){.version = 1};
+    push_map();
+    lose_unresolved_puts(false);
+    return_with_unreadable_part(3);
+    (void)return_with_both_puts(4);
 }
 END_TEST
 
@@ -471,6 +551,9 @@ int main(void)
         a_commit_whose_keys_a_split_has_separated_is_aborted,
         no_attempt_commits_across_a_restart_from_a_stale_replica,
         committed_puts_that_a_lost_replica_never_resolved_are_set_aside,
+        a_lost_completion_is_set_aside_when_its_part_can_be_read_again,
+        a_lost_completion_is_set_aside_although_a_scan_misses_its_part,
+        a_lost_completion_finds_the_parts_that_an_earlier_attempt_has_set_aside,
         a_lost_commit_record_is_no_abort,
         an_unreadable_commit_record_is_no_abort,
         a_lost_intent_uncovers_no_old_value,
