@@ -107,6 +107,10 @@ endforeach()
 add_test(NAME sim_unreadable_3513001119 COMMAND catena-sim --seed 3513001119 --events corruption,restart-from
                                                 --topic retention --splits --bad-reads --snapshots)
 set_tests_properties(sim_unreadable_3513001119 PROPERTIES TIMEOUT 120 LABELS sim)
+# A watch begins while a chain is restarted from a copy with an unreadable chunk, and has to wait for the operator.
+add_test(NAME sim_unreadable_3513003144 COMMAND catena-sim --seed 3513003144 --events corruption,restart-from
+                                                --topic transactions --hosts --coding)
+set_tests_properties(sim_unreadable_3513003144 PROPERTIES TIMEOUT 120 LABELS sim)
 # A child's keys are copied again, over placeholders for chunks that the stale parent still cannot read.
 add_test(NAME sim_placeholder_3513500275 COMMAND catena-sim --seed 3513500275 --events corruption,restart-from
                                                  --topic locks --splits --snapshots --coding --donors)

@@ -135,6 +135,33 @@ static bool unblock_nodes(struct world *world)
     return true;
 }
 
+static bool has_blocked_chain(struct world *world)
+{
+    const struct cm_state *state = verify_leader_state(world);
+    for (uint32_t c = 0; state != NULL && c < state->chain_count; c++) {
+        const struct plan_row *row = &state->chains[c].active;
+        if (row->members_count != 1)
+            continue;
+        const struct cn_core *core =
+            sim_node_core(process_find(world, SIM_NODE, row->members[0].node));
+        struct cn_chain_view view;
+        if (core != NULL && cn_core_view(core, c, &view) && view.role == CN_ROLE_NONE &&
+            view.is_blocked)
+            return true;
+    }
+    return false;
+}
+
+/* R62: a chain that was restarted from a blocked copy serves nothing until the operator acts. A
+ * client that retries until it succeeds has to wait for that. */
+static bool operations_end(struct world *world)
+{
+    if (run_until(world, is_idle, QUIET_US))
+        return true;
+    return !world->failed && has_blocked_chain(world) && unblock_nodes(world) &&
+           run_until(world, is_idle, QUIET_US);
+}
+
 /* Promise 7: one scrub is enough, and no operator is needed, except to finish a
  * chain-restart-from. */
 static bool heals(struct world *world)
@@ -236,7 +263,7 @@ static void live(struct world *world, struct outcome *outcome)
     uint64_t healed_at = world->now_us;
     world_run_until(world, world->now_us + 1000000);
     workload_end(world->workload);
-    if (!run_until(world, is_idle, QUIET_US) || !run_until(world, is_operator_done, QUIET_US)) {
+    if (!operations_end(world) || !run_until(world, is_operator_done, QUIET_US)) {
         world_fail(world, "operations are under way for ever");
         return;
     }
