@@ -75,6 +75,8 @@ void cn_recv_beat_reply(struct cn_core *core, const struct wire_beat_reply *repl
     }
     if (reply->features > core->features)
         core->features = reply->features;
+    if (core->features >= FEATURES_RESCUE && core->features < FEATURES_RETIRED)
+        CN_RESCUE(core)->may_share_epochs = true;
     cn_stored_map_summary(core, reply);
     if (reply->history != WIRE_HISTORY_UNCHECKED)
         core->is_diverged = reply->history == WIRE_HISTORY_DIVERGED;

@@ -69,11 +69,15 @@ struct cn_chain *cn_heir_of_key(const struct cn_core *core, const struct cn_chai
     return id == copy->id ? NULL : cn_chain_get(core, id);
 }
 
+static bool is_same(const struct wire_restart *a, const struct wire_restart *b)
+{
+    return a->epoch == b->epoch && origin_compare(a->position, b->position) == 0;
+}
+
 bool cn_row_has_restart(const struct cn_row *row, const struct wire_restart *restart)
 {
     for (uint32_t i = 0; i < row->restarts_count; i++)
-        if (row->restarts[i].epoch == restart->epoch &&
-            origin_compare(row->restarts[i].position, restart->position) == 0)
+        if (is_same(&row->restarts[i], restart))
             return true;
     return false;
 }
@@ -86,13 +90,29 @@ static bool has_taken_part(const struct cn_chain *copy, const struct wire_restar
            (!copy->is_syncing || restart->epoch <= copy->applied.epoch);
 }
 
+/* How many of the heir's restarts can be taken for the copy's own even if they came after the
+ * split. A copy that has taken part in equal restarts has nothing beyond their positions. Without a
+ * position it may have anything. */
+static uint32_t count_equivalent(const struct cn_row *own, const struct cn_row *heir)
+{
+    uint32_t count = 0;
+    while (count < own->restarts_count && count < heir->restarts_count &&
+           is_same(&own->restarts[count], &heir->restarts[count]) &&
+           !origin_is_none(heir->restarts[count].position))
+        count++;
+    return count;
+}
+
 /* A restart in both lists is from before the split, because the masters give later ones different
- * epochs. Below feature level 10 they do not; the copy's own history then has to show it. */
-struct wire_restart cn_heir_restart(const struct cn_chain *copy, const struct cn_chain *heir)
+ * epochs. Below feature level 10 they do not, and no restart shows the level it was ordered at. */
+struct wire_restart cn_heir_restart(const struct cn_core *core, const struct cn_chain *copy,
+                                    const struct cn_chain *heir)
 {
     const struct cn_row *row = &heir->row;
+    uint32_t count =
+        CN_RESCUE(core)->may_share_epochs ? count_equivalent(&copy->row, row) : row->restarts_count;
     uint64_t inherited = 0;
-    for (uint32_t i = 0; i < row->restarts_count; i++)
+    for (uint32_t i = 0; i < count; i++)
         if (has_taken_part(copy, &row->restarts[i]) &&
             cn_row_has_restart(&copy->row, &row->restarts[i]))
             inherited = row->restarts[i].epoch;
@@ -113,7 +133,7 @@ uint64_t cn_heirs_restarts(const struct cn_core *core, const struct cn_chain *co
 static bool may_have_lost(const struct cn_core *core, const struct cn_chain *copy,
                           const struct cn_chain *heir)
 {
-    struct wire_restart restart = cn_heir_restart(copy, heir);
+    struct wire_restart restart = cn_heir_restart(core, copy, heir);
     if (restart.epoch == 0 || !cn_has_missed_split(core, copy, heir))
         return restart.epoch != 0;
     return !PLANTED(R62_STALE_COPY_NOT_SPLIT) &&

@@ -26,8 +26,9 @@ bool cn_has_share_of(const struct cn_core *core, const struct cn_chain *heir,
 struct cn_chain *cn_heir_of_key(const struct cn_core *core, const struct cn_chain *copy,
                                 uint64_t bucket, struct slice key);
 bool cn_row_has_restart(const struct cn_row *row, const struct wire_restart *restart);
-/* The heir's restarts since the split, as one; all zero if there is none. */
-struct wire_restart cn_heir_restart(const struct cn_chain *copy, const struct cn_chain *heir);
+/* The heir's restarts that may have come after the split, as one; all zero if there is none. */
+struct wire_restart cn_heir_restart(const struct cn_core *core, const struct cn_chain *copy,
+                                    const struct cn_chain *heir);
 
 /* Changes with every restart of an heir. */
 uint64_t cn_heirs_restarts(const struct cn_core *core, const struct cn_chain *copy);

@@ -112,7 +112,9 @@ struct cn_rescue {
     bool has_dirty;       /* the record of some set-aside copy has to be written */
     bool awaits_child;    /* see cn_awaits_child */
     bool has_policies;    /* some bucket of the map has had a coding policy (R102) */
-    uint32_t waiting;     /* stale copies that will be set aside */
+    /* This process has run at a feature level at which two restarts can get the same epoch. */
+    bool may_share_epochs;
+    uint32_t waiting; /* stale copies that will be set aside */
 };
 
 struct cn_core_replica {

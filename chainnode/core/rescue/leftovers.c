@@ -114,7 +114,7 @@ static const struct cn_chain *lost_by(const struct cn_core *core, const struct c
     if (heir == NULL || is_given_up(core, copy, heir))
         return NULL;
     const struct wire_copy aside = {.flags = WIRE_COPY_INCOMPLETE,
-                                    .restart = cn_heir_restart(copy, heir)};
+                                    .restart = cn_heir_restart(core, copy, heir)};
     if (aside.restart.epoch == 0)
         return NULL;
     leftover->is_corrupt = !cn_object_row_decode(value, &leftover->row);
@@ -180,7 +180,7 @@ static struct cn_set_aside *add_copy(struct cn_core *core, const struct cn_chain
     aside->copy.chain = heir->id;
     aside->copy.state = WIRE_COPY_DISCARDING;
     aside->copy.flags = WIRE_COPY_INCOMPLETE;
-    aside->copy.restart = cn_heir_restart(source, heir);
+    aside->copy.restart = cn_heir_restart(core, source, heir);
     aside->splits = heir->row.splits;
     TRACE(&core->options.trace, "chain %u: its restart has lost leftovers of chain %u", heir->id,
           source->id);

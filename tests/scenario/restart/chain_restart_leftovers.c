@@ -1,4 +1,5 @@
 /* A child chain is restarted while only the leftovers of its parent have the lost keys (R62). */
+#include "base/features.h"
 #include "chainnode/core/format/disk_chains.h"
 #include "chainnode/core/format/rows_codec.h"
 #include "chainnode/core/replica/set_aside_table.h"
@@ -301,6 +302,52 @@ START_TEST(equal_restarts_without_a_position_do_not_hide_the_lost_keys_from_a_de
     world_advance(world, PRUNE_US);
     ck_assert_uint_eq(world_rows(world, 4, CN_FAMILY_OBJECTS, 0), 0);
     ck_assert_uint_eq(count_set_aside(4, 1), keys_of("old", 1) + keys_of("lost", 1));
+}
+END_TEST
+
+static void lose_child_below_level_10(void)
+{
+    world->features = FEATURES_RETIRED - 1;
+    world_crash(world, 4, SIZE_MAX);
+    start_again(4);
+    lose_child();
+}
+
+static void assert_head_sets_all_leftovers_aside(void)
+{
+    world->nodes[4].flags[0] = 0; /* it reports no complete replica */
+    restart_both_alike(4);
+    ck_assert_uint_eq(count_set_aside(4, 1), keys_of("old", 1) + keys_of("lost", 1));
+    assert_is_pruned(4);
+}
+
+START_TEST(equal_restarts_without_a_position_do_not_hide_the_lost_keys_from_the_head)
+{
+    lose_child_below_level_10();
+    assert_head_sets_all_leftovers_aside();
+}
+END_TEST
+
+START_TEST(an_upgrade_does_not_make_equal_restarts_count_as_one)
+{
+    lose_child_below_level_10();
+    world->features = FEATURES_KNOWN;
+    world_advance(world, SETTLE_US);
+    assert_head_sets_all_leftovers_aside();
+}
+END_TEST
+
+START_TEST(equal_restarts_do_not_hide_an_earlier_restart_of_the_child)
+{
+    lose_child_below_level_10();
+    order_restart(1, 3);
+    world->rows[0].epoch = world->rows[1].epoch += world->rows[0].epoch;
+    order_restart(0, 4);
+    order_restart(1, 3);
+    world->rows[1].restarts[1] = world->rows[0].restarts[0];
+    world_push_all(world);
+    world_advance(world, PRUNE_US);
+    ck_assert_uint_ge(count_set_aside(4, 1), keys_of("lost", 1));
 }
 END_TEST
 
@@ -619,6 +666,9 @@ int main(void)
         a_stale_parent_sets_the_lost_keys_aside_before_it_is_deleted,
         equal_restarts_of_both_halves_do_not_hide_the_lost_keys_from_a_resync,
         equal_restarts_without_a_position_do_not_hide_the_lost_keys_from_a_deletion,
+        equal_restarts_without_a_position_do_not_hide_the_lost_keys_from_the_head,
+        an_upgrade_does_not_make_equal_restarts_count_as_one,
+        equal_restarts_do_not_hide_an_earlier_restart_of_the_child,
         a_stale_parent_that_was_restarted_first_waits_for_the_child,
         a_node_with_both_halves_sets_each_key_aside_once,
         a_restart_from_before_the_split_loses_no_leftovers,
