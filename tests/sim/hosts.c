@@ -2,6 +2,7 @@
 
 #include "chainnode/core/cn_core.h"
 #include "config_master/core/state/cm_state.h"
+#include "tests/sim/event/events.h"
 
 enum { REPLICA_BYTES = 1 << 20, CROWDED_US = 2000000, STEP_US = 20000, PATIENCE_US = 120000000 };
 
@@ -85,21 +86,43 @@ uint32_t hosts_stripe_width_max(struct world *world, uint32_t m)
     return hosts > 1 ? width : nodes;
 }
 
-static bool is_spread(struct world *world)
+/* The hosts that the chain could use in addition, as a bit set; 0 if it is on enough of them. */
+static unsigned missing_hosts(struct world *world, const struct cm_state *state, uint32_t chain)
 {
-    const struct cm_state *state = verify_leader_state(world);
     unsigned all = 0;
     for (uint32_t i = 0; i < state->node_count; i++)
         all |= takes_replicas(state->nodes[i]) ? 1U << host_of(world, state->nodes[i]->id) : 0;
-    for (uint32_t chain = 0; chain < state->chain_count; chain++) {
-        const struct plan_row *row = &state->chains[chain].active;
-        unsigned used = 0;
-        for (uint32_t i = 0; i < row->members_count; i++)
-            used |= 1U << host_of(world, row->members[i].node);
-        if (used != all && (uint32_t)__builtin_popcount(used) < row->replicas)
+    const struct plan_row *row = &state->chains[chain].active;
+    unsigned used = 0;
+    for (uint32_t i = 0; i < row->members_count; i++)
+        used |= 1U << host_of(world, row->members[i].node);
+    return (uint32_t)__builtin_popcount(used) < row->replicas ? all ^ used : 0;
+}
+
+static bool is_spread(struct world *world)
+{
+    const struct cm_state *state = verify_leader_state(world);
+    for (uint32_t chain = 0; chain < state->chain_count; chain++)
+        if (missing_hosts(world, state, chain) != 0)
             return false;
-    }
     return true;
+}
+
+/* Whether a node on a host that a chain lacks cannot set its stale replica of that chain aside. */
+static bool is_spreading_blocked(struct world *world)
+{
+    const struct cm_state *state = verify_leader_state(world);
+    for (uint32_t chain = 0; state != NULL && chain < state->chain_count; chain++) {
+        unsigned hosts = missing_hosts(world, state, chain);
+        for (uint32_t id = 1; id <= world->options.nodes; id++) {
+            const struct cn_core *core = sim_node_core(process_find(world, SIM_NODE, id));
+            struct cn_chain_view view;
+            if ((hosts & 1U << host_of(world, id)) != 0 && core != NULL &&
+                cn_core_view(core, chain, &view) && view.is_blocked)
+                return true;
+        }
+    }
+    return false;
 }
 
 /* Whether the node is in the first chain, and another node of its host could take its place. */
@@ -137,9 +160,22 @@ static bool reaches(struct world *world, uint32_t held_max)
     return is_reached;
 }
 
+/* R72: no replica moves to a node with a blocked copy. The operator restarts the node, and gives
+ * the copy up if it stays unreadable. */
+static bool spreads(struct world *world)
+{
+    for (unsigned round = 0; !reaches(world, 0); round++) {
+        if (world->failed || round > SIM_CHAINS_MAX || !is_spreading_blocked(world))
+            return false;
+        if (round == 0 ? !faults_restart_blocked(world) : give_up_unreadable_copies(world))
+            return false;
+    }
+    return true;
+}
+
 void hosts_verify(struct world *world)
 {
-    if (!reaches(world, 0)) {
+    if (!spreads(world)) {
         world_fail(world, "R71: a chain stays on fewer hosts than it could use");
         return;
     }
