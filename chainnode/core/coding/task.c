@@ -31,13 +31,21 @@ static void skip_to(struct cn_coding_task *task, uint32_t index)
     task->has_skipped = true;
 }
 
-/* R101: after a restart, a CODED record that has not replaced its chunks may have no fragments. */
+/* R101: after a restart, a CODED record that has not replaced its chunks may have no fragments.
+ * A repair can also have put bytes in place of any of its stubs. */
 static bool is_in_doubt(const struct cn_core *core, const struct cn_coding_task *task,
                         const struct cn_attempt *attempt)
 {
+    if (!cn_is_restarted_since(task->chain, attempt->begun))
+        return false;
     struct wire_stub stub;
-    return cn_is_restarted_since(task->chain, attempt->begun) &&
-           cn_chunk_form_of(&core->kv, next_chunk(task), &stub) != CN_CHUNK_STUB;
+    struct cn_chunk_name name = next_chunk(task);
+    bool is_doubtful = cn_chunk_form_of(&core->kv, name, &stub) != CN_CHUNK_STUB;
+    while (!is_doubtful && ++name.index < attempt->end) {
+        core->coder->work++;
+        is_doubtful = cn_chunk_form_of(&core->kv, name, &stub) == CN_CHUNK_BYTES;
+    }
+    return is_doubtful;
 }
 
 static void plan_coded(struct cn_core *core, struct cn_coding_task *task,

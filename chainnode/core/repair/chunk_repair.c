@@ -365,6 +365,19 @@ static void put_record(struct kv_batch *batch, const struct cn_chain *chain,
     kv_batch_put(batch, CN_FAMILY_CHUNKS, cn_key_slice(&key), slice_of(NULL, 0), fetch->record);
 }
 
+/* R101: bytes in place of a stub have to be coded again, and no QUEUED record may be left. */
+static bool replaces_stub_with_bytes(const struct cn_core *core, const struct cn_fetch *fetch)
+{
+    if (fetch->record->length <= CN_CHUNK_CHECKSUM_BYTES ||
+        cn_chunk_is_stub(buf_slice(fetch->record)))
+        return false;
+    struct wire_stub decoded;
+    struct buf *stub = cn_current_stub(&core->kv, name_of(fetch->chain, fetch->chunk), &decoded);
+    bool is_coded = stub != NULL;
+    buf_unref(stub);
+    return is_coded;
+}
+
 void cn_chunk_repair_write(struct cn_core *core, struct cn_job_batch *out)
 {
     struct kv_batch *batch = out->batch;
@@ -377,6 +390,8 @@ void cn_chunk_repair_write(struct cn_core *core, struct cn_job_batch *out)
         put_record(batch, chain, fetch);
         if (chain->twin != NULL && cn_bad_find(chain->twin->half, chunk->upload, chunk->index))
             put_record(batch, chain->twin->half, fetch); /* a split has copied the placeholder */
+        if (replaces_stub_with_bytes(core, fetch))
+            chain->coding.has_unqueued = true;
         CN_REPAIR(core)->chunks_repaired += fetch->record->length > CN_CHUNK_CHECKSUM_BYTES;
         if (chain->proof.is_rotten && fetch->is_absent) /* it may lack nothing else */
             cn_proof_want_now(core, chain);

@@ -305,6 +305,35 @@ START_TEST(a_replica_from_before_a_split_sets_the_chunks_of_the_child_aside)
 }
 END_TEST
 
+START_TEST(a_stub_that_is_repaired_with_bytes_is_coded_again)
+{
+    forget_policy();
+    put_object("a", 1, 2);
+    replace(1, "23", "4");
+    set_shape(2, 1);
+    come_to_rest();
+    for (uint32_t node = 2; node <= 4; node++)
+        world_crash(world, node, SIZE_MAX);
+    restart_from(2);
+    return_node_1();
+    push_map();
+    const struct cn_chunk_name name = {0, {.low = 1}, 1};
+    struct cn_key key = cn_key_chunk(name.chain, name.upload, name.index);
+    world->are_disks_broken = true;
+    ck_assert(kv_memory_damage(world->nodes[2].store, CN_FAMILY_CHUNKS, cn_key_slice(&key)));
+    world_event(world, 2,
+                &(struct cn_event){.kind = CN_EVENT_CHUNK_CORRUPT, .upload.low = 1, .index = 1});
+    world_advance(world, 5000000);
+    ck_assert_uint_eq(assert_chunk(2, name), REPLICATED);
+    world_restart(world, 4);
+    join("56");
+    world->rescued_version = world->version;
+    push_map();
+    come_to_rest();
+    assert_object("a", 1, 2, 2);
+}
+END_TEST
+
 int main(void)
 {
     const TTest *tests[] = {
@@ -320,6 +349,7 @@ int main(void)
         a_part_of_an_upload_that_was_completed_later_can_be_salvaged,
         staged_chunks_that_were_published_later_are_set_aside,
         a_replica_from_before_a_split_sets_the_chunks_of_the_child_aside,
+        a_stub_that_is_repaired_with_bytes_is_coded_again,
     };
     return fixture_run("chain_coding_restarts", tests, ARRAY_COUNT(tests), coding_set_up);
 }
