@@ -131,6 +131,9 @@ enum err cn_rows_delete_some(struct cn_core *core, uint32_t chain, unsigned fami
     enum err err = kv_iterator_err(&core->kv, rows);
     core->kv.ops->iterator_free(rows);
     *ret_more = count == ROWS_AT_ONCE;
+    /* R44: the store may have ended the scan early without an error. */
+    if (err == ERR_OK && !*ret_more)
+        kv_batch_delete_range(batch, family, cn_key_slice(cursor), cn_key_slice(&end));
     return err;
 }
 

@@ -87,6 +87,24 @@ START_TEST(a_copy_stays_until_the_masters_give_it_up_and_then_goes_as_a_whole)
 }
 END_TEST
 
+/* Once the replica's state is gone, nothing would find them. */
+START_TEST(records_that_a_scan_skips_without_an_error_are_deleted_too)
+{
+    static const uint8_t in_chain_0[] = {0, 0, 0, 0, 0};
+    struct world *world = with_an_old_copy();
+    struct kv_memory *store = world->nodes[3].store;
+    kv_memory_cut(store, CN_FAMILY_OBJECTS, slice_of(in_chain_0, sizeof in_chain_0), ERR_OK);
+    kv_memory_cut(store, CN_FAMILY_CHUNKS, slice_of(in_chain_0, sizeof in_chain_0), ERR_OK);
+    world->gives_up_old = true;
+    world_advance(world, 1000000);
+    kv_memory_mend(store);
+    ck_assert_uint_eq(chains_on(world, 3), 1);
+    ck_assert_uint_eq(rows_of(world, 3, 0), 0);
+    ck_assert(world_same_rows(world, 1, 1, 3));
+    world_free(world);
+}
+END_TEST
+
 /* What is left never counts as a copy, and goes too. */
 START_TEST(a_kill_in_the_middle_leaves_half_a_copy_that_goes_later)
 {
@@ -210,6 +228,7 @@ END_TEST
 
 SUITE_MAIN("chain_old_copies", a_former_leaders_permission_is_void_after_the_report_to_the_next,
            a_copy_stays_until_the_masters_give_it_up_and_then_goes_as_a_whole,
+           records_that_a_scan_skips_without_an_error_are_deleted_too,
            a_kill_in_the_middle_leaves_half_a_copy_that_goes_later,
            a_node_that_joins_again_meanwhile_gets_everything,
            an_answer_about_another_row_deletes_nothing)

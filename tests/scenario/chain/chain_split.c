@@ -286,6 +286,28 @@ START_TEST(a_twin_of_before_a_restart_is_left_as_a_whole)
 }
 END_TEST
 
+START_TEST(hidden_records_of_an_earlier_child_do_not_return)
+{
+    static const uint8_t in_it[] = {0, 0, 0, 1, 0};
+    change_some(200);
+    world_prepare(world);
+    ck_assert(world_wait_prepared(world));
+    world->chains_wanted = 0;
+    restart_all(SIZE_MAX);
+    for (unsigned i = 0; i < KEYS; i += 2) {
+        world_delete(world, 0, name_of(i));
+        expected[i][0] = '\0';
+        world_run(world);
+    }
+    kv_memory_cut(world->nodes[3].store, CN_FAMILY_OBJECTS, slice_of(in_it, sizeof in_it), ERR_OK);
+    world_prepare(world);
+    ck_assert(world_wait_prepared(world));
+    kv_memory_mend(world->nodes[3].store);
+    ck_assert(world_split_now(world));
+    assert_whole();
+}
+END_TEST
+
 /* They say nothing of the chain itself. */
 START_TEST(rotten_rows_of_an_earlier_twin_are_left_behind)
 {
@@ -588,6 +610,7 @@ int main(void)
     tcase_add_test(tests, each_chain_is_split_in_its_turn);
     tcase_add_test(tests, a_restarted_node_knows_that_the_rows_of_the_other_half_are_gone);
     tcase_add_test(tests, a_twin_of_before_a_restart_is_left_as_a_whole);
+    tcase_add_test(tests, hidden_records_of_an_earlier_child_do_not_return);
     tcase_add_test(tests, rotten_rows_of_an_earlier_twin_are_left_behind);
     tcase_add_test(tests, a_row_is_never_copied_over_a_newer_one);
     tcase_add_test(tests, what_is_said_to_be_whole_is_on_the_disk);
