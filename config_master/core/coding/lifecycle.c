@@ -106,6 +106,13 @@ bool cm_group_advance(struct cm_core *core, struct cm_group_book *book, struct c
     return next->is_whole != facts->group->is_whole;
 }
 
+/* A rebuild or move that a lost stripe holds up may never end (R105), and until it does the group
+ * takes no stripes. */
+static bool is_stuck(const struct cm_group_facts *facts)
+{
+    return facts->margin < 0 && !cm_group_is_complete(facts->group);
+}
+
 uint32_t cm_groups_missing(const struct cm_core *core, struct cm_shape shape, bool is_balanced)
 {
     const struct cm_coding *coding = core->coding;
@@ -117,17 +124,21 @@ uint32_t cm_groups_missing(const struct cm_core *core, struct cm_shape shape, bo
     uint32_t wanted = (nodes * each + cm_shape_width(shape) - 1) / cm_shape_width(shape);
     wanted = wanted < GROUPS_PER_SHAPE_MAX ? wanted : GROUPS_PER_SHAPE_MAX;
     uint32_t count = 0;
+    uint32_t stuck = 0;
     bool has_open = false;
     for (uint32_t i = 0; i < coding->group_count; i++) {
         const struct cm_group_facts *facts = &coding->by_margin[i]->facts;
         if (!cm_shape_equal(facts->group->shape, shape) || is_beyond_repair(facts))
             continue;
         count++;
-        has_open = has_open || facts->group->state == WIRE_GROUP_OPEN || facts->is_changed;
+        if (is_stuck(facts))
+            stuck++;
+        else if (facts->group->state == WIRE_GROUP_OPEN || facts->is_changed)
+            has_open = true;
     }
     if (count < wanted && (count == 0 || is_balanced))
         return wanted - count;
-    return !has_open && count < 2 * wanted ? 1 : 0;
+    return !has_open && count - stuck < 2 * wanted ? 1 : 0;
 }
 
 bool cm_group_create(struct cm_core *core, struct cm_shape shape, struct cm_group *ret_group)

@@ -453,6 +453,42 @@ START_TEST(a_lost_stripe_does_not_keep_its_group_from_further_rebuilds)
 }
 END_TEST
 
+static uint32_t writable_groups(void)
+{
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < groups()->count; i++)
+        count += groups()->items[i].state == WIRE_GROUP_OPEN &&
+                 cm_group_is_complete(&groups()->items[i]);
+    return count;
+}
+
+START_TEST(moves_that_lost_stripes_hold_up_do_not_end_all_coding)
+{
+    start_coded("abcde", "4+1");
+    world.options.settle_us = 600000000; /* so the new node gets no groups of its own */
+    take_over_from_a_snapshot();
+    holders[6].is_stalled = true;
+    world_add_node(&world, 6)->syncs = true;
+    run_s(2);
+    ck_assert_int_eq(admin(WIRE_ADMIN_NODE_DRAIN, 5, WIRE_DRAIN_BEGIN, ""), ERR_OK);
+    run_s(3);
+    ck_assert_uint_eq(groups()->live_count, 16);
+
+    holders[6].is_stalled = false;
+    holders[6].lacking = holders[6].lost = 1;
+    holders[6].intact_from = 16;
+    run_s(20);
+    ck_assert_uint_eq(writable_groups(), 1);
+    ck_assert_uint_eq(groups()->live_count, 17);
+    ck_assert(stored_by(5) == 16 * GIB && slots_of(5) == 16);
+
+    holders[6].lacking = holders[6].lost = 0; /* the damaged objects were deleted */
+    run_s(5);
+    ck_assert(writable_groups() == 17 && slots_of(5) == 0);
+    world_release(&world);
+}
+END_TEST
+
 START_TEST(a_drained_node_gives_back_what_only_it_has)
 {
     start_coded("abcde", "4+1");
@@ -568,4 +604,5 @@ SUITE_MAIN("cm_coding_groups", a_new_leader_trusts_no_margin_until_the_holders_h
            a_group_that_a_restore_missed_is_adopted_from_its_holders,
            random_faults_lose_no_slot_and_heal,
            a_node_that_missed_forgotten_retirements_gets_a_complete_map,
-           a_lost_stripe_does_not_keep_its_group_from_further_rebuilds)
+           a_lost_stripe_does_not_keep_its_group_from_further_rebuilds,
+           moves_that_lost_stripes_hold_up_do_not_end_all_coding)

@@ -18,6 +18,7 @@ struct holder {
     uint64_t epoch_lag; /* it reports epochs that are this much too old */
     uint64_t lacking;   /* in each slot that it holds */
     uint64_t lost;
+    uint32_t intact_from; /* unless 0: those two are only for the groups before this index */
     uint64_t backlog_bytes;
     struct wire_slot_report stray; /* also reported, unless its group is 0 */
 };
@@ -68,14 +69,15 @@ static inline bool report_slot(const struct world_node *node, uint32_t index, ui
         *bytes = coded_bytes[index];
     if (!is_held && is_released(node, group, slot))
         *bytes = 0;
+    bool is_intact = holder->intact_from != 0 && index >= holder->intact_from;
     *ret_report = (struct wire_slot_report){
         .group = group->id,
         .slot = slot,
         .epoch = group->epoch - holder->epoch_lag,
         .bytes = *bytes,
         .is_complete = !holder->is_stalled,
-        .lacking = holder->lacking,
-        .lost = holder->lost,
+        .lacking = is_intact ? 0 : holder->lacking,
+        .lost = is_intact ? 0 : holder->lost,
     };
     return group->state != WIRE_GROUP_RETIRED && (is_held || *bytes > 0);
 }
