@@ -689,13 +689,15 @@ static void add_chains(struct cm_restore *restore, const struct wire_config *con
         const struct cm_chain *parent =
             &state->chains[pl_split_parent(state->chains_founded, state->chain_count)];
         struct cm_chain *chain = &state->chains[state->chain_count];
+        chain->active = parent->active; /* the row to which the watermark belongs */
         chain->mark = parent->mark;
         chain->mark_digest = parent->mark_digest;
         chain->mark_since = parent->mark_since;
     }
 }
 
-static void restore_chains(struct cm_restore *restore, uint64_t index, bool is_newer)
+static void restore_chains(struct cm_restore *restore, uint64_t index, bool is_newer,
+                           bool is_rolled_back)
 {
     struct cm_state *state = restore->state;
     const struct wire_config *config = &restore->newest.pages[0].u.config;
@@ -709,8 +711,10 @@ static void restore_chains(struct cm_restore *restore, uint64_t index, bool is_n
     }
     if (config->chains_founded <= state->chain_count && state->chain_count > 0)
         add_chains(restore, config);
-    for (uint32_t i = 0; i < state->chain_count; i++)
+    for (uint32_t i = 0; i < state->chain_count; i++) {
+        cm_evidence_check_mark(&restore->rows[i], is_rolled_back, state);
         restore_chain(restore, i, index);
+    }
 }
 
 /* R61: each id or version takes a log entry, so none exceeds the index at which it was issued, and
@@ -739,6 +743,7 @@ struct buf *cm_restore_state(struct cm_restore *restore, uint64_t made_ms, uint6
     uint64_t index = restore->claim;
     bool is_newer = is_map_newer(restore);
     bool is_forked = is_backup_forked(restore);
+    bool is_rolled_back = is_forked || cm_rollback_witness(state) != 0;
     uint64_t known_version = is_newer ? restore->newest.version : state->version;
     if (is_newer) {
         restore_nodes(restore, index);
@@ -750,7 +755,7 @@ struct buf *cm_restore_state(struct cm_restore *restore, uint64_t made_ms, uint6
     }
     settle_nodes(restore, index);
     cm_state_clear_retired_copies(state); /* the nodes report them again */
-    restore_chains(restore, index, is_newer);
+    restore_chains(restore, index, is_newer, is_rolled_back);
     for (uint32_t i = 0; i < state->bucket_count; i++)
         cm_state_touch_bucket(state, state->buckets[i], index);
     if (restore->former != NULL)

@@ -70,6 +70,29 @@ bool cm_evidence_doubts_keys(const struct cm_evidence *evidence, const struct cm
 
 /* ---- the state ---- */
 
+static bool is_same_row(const struct plan_row *a, const struct plan_row *b)
+{
+    bool is_same = a->epoch == b->epoch && a->members_count == b->members_count;
+    for (uint32_t i = 0; is_same && i < a->members_count; i++)
+        is_same = cm_member_equal(a->members[i], b->members[i]);
+    return is_same;
+}
+
+void cm_evidence_check_mark(const struct plan_row *row, bool is_rolled_back,
+                            struct cm_state *backup)
+{
+    struct cm_chain *chain = &backup->chains[row->chain];
+    /* Rolled-back masters may have restarted the chain from a stale replica. Below FEATURES_RESCUE
+     * a restart leaves no trace in the row. */
+    bool is_unknown = is_rolled_back || backup->features < FEATURES_RESCUE;
+    bool is_restarted = row->restarts_count > 0 &&
+                        row->restarts[row->restarts_count - 1].epoch > chain->active.epoch;
+    if (is_restarted || (is_unknown && !is_same_row(row, &chain->active))) {
+        chain->mark = 0;
+        chain->mark_digest = 0;
+    }
+}
+
 static void set(struct cm_state *state, const char *name, uint64_t value)
 {
     (void)cm_state_set_setting(state, slice_of_text(name), value);

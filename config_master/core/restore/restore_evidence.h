@@ -1,5 +1,6 @@
 /* What the nodes know of the masters' state beside the map, and how it corrects a backup (D56):
- * feature level, settings, revoked certificates, committed time. Internal to restore.c. */
+ * feature level, settings, revoked certificates, committed time, commit watermarks. Internal to
+ * restore.c. */
 #ifndef CATENA_CONFIG_MASTER_CORE_RESTORE_EVIDENCE_H
 #define CATENA_CONFIG_MASTER_CORE_RESTORE_EVIDENCE_H
 
@@ -22,6 +23,12 @@ void cm_evidence_add(struct cm_evidence *evidence, uint32_t node, uint32_t build
 
 /* False only if the nodes show that no access key changed after the backup. */
 bool cm_evidence_doubts_keys(const struct cm_evidence *evidence, const struct cm_state *backup);
+
+/* R34: drops the chain's commit watermark unless `row`, the newest one, continues the history in
+ * which it was taken. `backup` still has its own row and level. `is_rolled_back`: the backup is of
+ * rolled-back masters (R153). */
+void cm_evidence_check_mark(const struct plan_row *row, bool is_rolled_back,
+                            struct cm_state *backup);
 
 /* `state` has the nodes' chains and buckets already, and still the backup's index. `map`: the first
  * page of the newest map. `made_ms`: as for cm_restore_state(). */

@@ -3,6 +3,7 @@
 #include "base/contract.h"
 #include "base/features.h"
 #include "config_master/core/restore/restore.h"
+#include "config_master/core/state/rollback.h"
 #include "tests/unit/base/suite.h"
 #include "tests/unit/config_master/restore/old_cluster.h"
 
@@ -385,6 +386,86 @@ START_TEST(a_full_list_of_revocations_loses_only_what_the_nodes_no_longer_have)
 }
 END_TEST
 
+enum { MARK = 7, BACKUP_EPOCH = 5 };
+
+/* What became of chain 0 after the backup. The other chains have not changed. */
+static const struct since_backup {
+    uint64_t epoch;
+    uint64_t restart_epoch; /* 0: the row lists no restart */
+    bool has_other_member;
+    bool is_level_low;   /* rows list no restarts */
+    bool is_rolled_back; /* the masters, when the backup was made */
+    bool is_split;
+    bool keeps_mark;
+} SINCE_BACKUP[] = {
+    {.epoch = BACKUP_EPOCH + 2, .keeps_mark = true},
+    {.epoch = BACKUP_EPOCH + 2, .restart_epoch = BACKUP_EPOCH, .keeps_mark = true},
+    {.epoch = BACKUP_EPOCH + 2,
+     .restart_epoch = BACKUP_EPOCH,
+     .is_split = true,
+     .keeps_mark = true},
+    {.epoch = BACKUP_EPOCH + 2, .restart_epoch = BACKUP_EPOCH + 1},
+    {.epoch = BACKUP_EPOCH + 2, .restart_epoch = BACKUP_EPOCH + 1, .is_split = true},
+    {.epoch = BACKUP_EPOCH + 1, .is_level_low = true},
+    {.epoch = BACKUP_EPOCH + 1, .is_rolled_back = true},
+    {.epoch = BACKUP_EPOCH, .has_other_member = true, .is_rolled_back = true},
+};
+
+static void back_up_with_marks(const struct since_backup *since)
+{
+    struct cm_state *state = NULL;
+    ck_assert_int_eq(
+        cm_state_restore(buf_slice(old.backup), &old.world.options.cluster, UINT64_MAX, &state),
+        ERR_OK);
+    state->features = since->is_level_low ? FEATURES_RESCUE - 1 : FEATURES_RESCUE;
+    struct cm_chain *chain = &state->chains[0];
+    chain->active.epoch = chain->reader_epochs[chain->active.members_count - 1] = BACKUP_EPOCH;
+    for (uint32_t i = 0; i < OLD_CHAINS; i++)
+        state->chains[i].mark = MARK;
+    if (since->is_rolled_back)
+        (void)cm_state_set_setting(state, slice_of_text(CM_ROLLBACK_SETTING),
+                                   cm_rollback_value(state, 1));
+    buf_unref(old.backup);
+    old.backup = cm_state_snapshot(state);
+    cm_state_free(state);
+}
+
+static void assert_marks_after(const struct since_backup *since)
+{
+    struct wire_row rows[OLD_CHAINS];
+    const struct wire_restart restart = {.epoch = since->restart_epoch};
+    set_up();
+    back_up_with_marks(since);
+    struct wire_message map = newer_map();
+    memcpy(rows, map.u.config.rows, sizeof rows);
+    ck_assert_uint_eq(rows[0].chain, 0);
+    rows[0].epoch = since->epoch;
+    rows[0].restarts = &restart;
+    rows[0].restarts_count = restart.epoch == 0 ? 0 : 1;
+    rows[0].members_count -= since->has_other_member ? 1 : 0;
+    rows[0].splits = since->is_split ? 1 : 0;
+    map.u.config.rows = rows;
+    map.u.config.chains_founded = OLD_CHAINS;
+    for (uint32_t id = 1; id <= OLD_NODES; id++)
+        nodes[id].pages[0] = &map;
+    begin();
+    const struct cm_state *state = finish();
+    ck_assert_uint_eq(state->chain_count, OLD_CHAINS + rows[0].splits);
+    for (uint32_t i = 0; i < state->chain_count; i++)
+        ck_assert_msg(state->chains[i].mark ==
+                          (since->keeps_mark || i % OLD_CHAINS != 0 ? MARK : 0),
+                      "case %td, chain %u", since - SINCE_BACKUP, i);
+    tear_down();
+}
+
+/* R34: with the watermark of another history, every disk would count as rolled back. */
+START_TEST(a_watermark_stays_only_if_the_chain_continues_the_history_of_the_backup)
+{
+    for (size_t i = 0; i < ARRAY_COUNT(SINCE_BACKUP); i++)
+        assert_marks_after(&SINCE_BACKUP[i]);
+}
+END_TEST
+
 SUITE_MAIN("cm_restore_errors", a_state_that_is_cut_off_or_of_another_cluster_is_refused,
            a_node_is_missing_as_soon_as_its_connection_ends,
            a_node_whose_release_cannot_take_part_is_waited_for, only_eight_missing_nodes_are_named,
@@ -395,4 +476,5 @@ SUITE_MAIN("cm_restore_errors", a_state_that_is_cut_off_or_of_another_cluster_is
            a_node_that_was_removed_since_the_backup_stays_removed,
            a_disk_that_was_replaced_since_the_backup_is_not_taken_for_the_old_one,
            a_backup_from_before_there_were_chains_is_enough,
-           a_full_list_of_revocations_loses_only_what_the_nodes_no_longer_have)
+           a_full_list_of_revocations_loses_only_what_the_nodes_no_longer_have,
+           a_watermark_stays_only_if_the_chain_continues_the_history_of_the_backup)
