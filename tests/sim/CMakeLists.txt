@@ -115,6 +115,10 @@ set_tests_properties(sim_unreadable_3513003144 PROPERTIES TIMEOUT 120 LABELS sim
 add_test(NAME sim_unreadable_3514500547 COMMAND catena-sim --seed 3514500547 --events corruption,restart-from
                                                 --topic history --splits --alone --coding --donors)
 set_tests_properties(sim_unreadable_3514500547 PROPERTIES TIMEOUT 120 LABELS sim)
+# The only node that could take a replica from a full disk has such a copy.
+add_test(NAME sim_unreadable_3514502556 COMMAND catena-sim --seed 3514502556 --events corruption,restart-from
+                                                --splits --bad-reads --snapshots --coding)
+set_tests_properties(sim_unreadable_3514502556 PROPERTIES TIMEOUT 120 LABELS sim)
 # A child's keys are copied again, over placeholders for chunks that the stale parent still cannot read.
 add_test(NAME sim_placeholder_3513500275 COMMAND catena-sim --seed 3513500275 --events corruption,restart-from
                                                  --topic locks --splits --snapshots --coding --donors)

@@ -2,9 +2,9 @@
 
 #include "chainnode/core/cn_core.h"
 #include "config_master/core/state/cm_state.h"
-#include "tests/sim/event/events.h"
+#include "tests/sim/wait.h"
 
-enum { REPLICA_BYTES = 1 << 20, CROWDED_US = 2000000, STEP_US = 20000, PATIENCE_US = 120000000 };
+enum { REPLICA_BYTES = 1 << 20, CROWDED_US = 2000000, PATIENCE_US = 120000000 };
 
 static uint64_t mix(const struct world *world, uint64_t number)
 {
@@ -41,7 +41,7 @@ void hosts_report(struct sim_process *node, struct wire_heartbeat *beat)
     /* After a stale replica is deleted, the leader waits a minute for its space (R72). */
     if (node->id == world->crowded_node) {
         if (beat->old_copies < world->crowded_old_copies)
-            world->crowded_since_us = world->now_us;
+            world->waiting_since_us = world->now_us;
         world->crowded_old_copies = beat->old_copies;
     }
     uint64_t replicas = beat->old_copies;
@@ -86,43 +86,32 @@ uint32_t hosts_stripe_width_max(struct world *world, uint32_t m)
     return hosts > 1 ? width : nodes;
 }
 
-/* The hosts that the chain could use in addition, as a bit set; 0 if it is on enough of them. */
-static unsigned missing_hosts(struct world *world, const struct cm_state *state, uint32_t chain)
+static bool is_quiet(struct world *world)
 {
-    unsigned all = 0;
-    for (uint32_t i = 0; i < state->node_count; i++)
-        all |= takes_replicas(state->nodes[i]) ? 1U << host_of(world, state->nodes[i]->id) : 0;
-    const struct plan_row *row = &state->chains[chain].active;
-    unsigned used = 0;
-    for (uint32_t i = 0; i < row->members_count; i++)
-        used |= 1U << host_of(world, row->members[i].node);
-    return (uint32_t)__builtin_popcount(used) < row->replicas ? all ^ used : 0;
+    struct text missing;
+    text_init(&missing);
+    bool is_at_rest = verify_is_quiet(world, &missing);
+    text_release(&missing);
+    return is_at_rest;
 }
 
 static bool is_spread(struct world *world)
 {
+    if (!is_quiet(world))
+        return false;
     const struct cm_state *state = verify_leader_state(world);
-    for (uint32_t chain = 0; chain < state->chain_count; chain++)
-        if (missing_hosts(world, state, chain) != 0)
+    unsigned all = 0;
+    for (uint32_t i = 0; i < state->node_count; i++)
+        all |= takes_replicas(state->nodes[i]) ? 1U << host_of(world, state->nodes[i]->id) : 0;
+    for (uint32_t chain = 0; chain < state->chain_count; chain++) {
+        const struct plan_row *row = &state->chains[chain].active;
+        unsigned used = 0;
+        for (uint32_t i = 0; i < row->members_count; i++)
+            used |= 1U << host_of(world, row->members[i].node);
+        if (used != all && (uint32_t)__builtin_popcount(used) < row->replicas)
             return false;
-    return true;
-}
-
-/* Whether a node on a host that a chain lacks cannot set its stale replica of that chain aside. */
-static bool is_spreading_blocked(struct world *world)
-{
-    const struct cm_state *state = verify_leader_state(world);
-    for (uint32_t chain = 0; state != NULL && chain < state->chain_count; chain++) {
-        unsigned hosts = missing_hosts(world, state, chain);
-        for (uint32_t id = 1; id <= world->options.nodes; id++) {
-            const struct cn_core *core = sim_node_core(process_find(world, SIM_NODE, id));
-            struct cn_chain_view view;
-            if ((hosts & 1U << host_of(world, id)) != 0 && core != NULL &&
-                cn_core_view(core, chain, &view) && view.is_blocked)
-                return true;
-        }
     }
-    return false;
+    return true;
 }
 
 /* Whether the node is in the first chain, and another node of its host could take its place. */
@@ -140,42 +129,15 @@ static bool is_replaceable(struct world *world, uint32_t node)
     return false;
 }
 
-/* Runs until the cluster is quiet, and the crowded node has at most `held_max` replicas or,
- * if there is none, the chains are spread. */
-static bool reaches(struct world *world, uint32_t held_max)
+static bool has_replica_left(struct world *world)
 {
-    struct text missing;
-    text_init(&missing);
-    bool is_reached = false;
-    world->crowded_since_us = world->now_us;
-    while (!is_reached && !world->failed && world->now_us < world->crowded_since_us + PATIENCE_US) {
-        world_run_until(world, world->now_us + STEP_US);
-        is_reached = verify_is_quiet(world, &missing) &&
-                     (world->crowded_node == 0
-                          ? is_spread(world)
-                          : cm_state_memberships(verify_leader_state(world), world->crowded_node,
-                                                 NULL) <= held_max);
-    }
-    text_release(&missing);
-    return is_reached;
-}
-
-/* R72: no replica moves to a node with a blocked copy. The operator restarts the node, and gives
- * the copy up if it stays unreadable. */
-static bool spreads(struct world *world)
-{
-    for (unsigned round = 0; !reaches(world, 0); round++) {
-        if (world->failed || round > SIM_CHAINS_MAX || !is_spreading_blocked(world))
-            return false;
-        if (round == 0 ? !faults_restart_blocked(world) : give_up_unreadable_copies(world))
-            return false;
-    }
-    return true;
+    return is_quiet(world) && cm_state_memberships(verify_leader_state(world), world->crowded_node,
+                                                   NULL) < world->crowded_replicas;
 }
 
 void hosts_verify(struct world *world)
 {
-    if (!spreads(world)) {
+    if (!wait_until(world, is_spread, PATIENCE_US)) {
         world_fail(world, "R71: a chain stays on fewer hosts than it could use");
         return;
     }
@@ -184,11 +146,11 @@ void hosts_verify(struct world *world)
         node--;
     if (node == 0)
         return;
-    uint32_t held = cm_state_memberships(verify_leader_state(world), node, NULL);
+    world->crowded_replicas = cm_state_memberships(verify_leader_state(world), node, NULL);
     world_trace(world, "fault: other files fill the disk of node %u", node);
     world->crowded_node = node;
     /* A drain that is still running may take the spare node first. */
-    if (!reaches(world, held - 1) && is_replaceable(world, node))
+    if (!wait_until(world, has_replica_left, PATIENCE_US) && is_replaceable(world, node))
         world_fail(world, "R72: no replica leaves the full disk of node %u", node);
     world->crowded_node = 0;
 }

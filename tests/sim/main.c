@@ -21,6 +21,7 @@
 #include "tests/sim/hosts.h"
 #include "tests/sim/ledger.h"
 #include "tests/sim/seeds.h"
+#include "tests/sim/wait.h"
 #include "tests/sim/workload/topic.h"
 #include "tests/sim/workload/workload.h"
 
@@ -28,7 +29,6 @@ enum {
     PREPARE_US = 20000000,
     QUIET_US = 90000000,
     SETTLE_US = 8000000,
-    CODING_POLL_US = 500000,
     FIXED_SEEDS = 12,
     FIXED_SECONDS = 90
 };
@@ -75,15 +75,6 @@ static void populate(struct world *world)
         process_start(world->processes[i]);
 }
 
-/* Runs in small pieces until the condition holds; false when the time is over. */
-static bool run_until(struct world *world, bool (*holds)(struct world *), uint64_t max_us)
-{
-    uint64_t end = world->now_us + max_us;
-    while (!world->failed && !holds(world) && world->now_us < end)
-        world_run_until(world, world->now_us + 20000);
-    return !world->failed && holds(world);
-}
-
 static bool is_ready(struct world *world)
 {
     return workload_is_ready(world->workload);
@@ -123,55 +114,16 @@ static bool is_repaired(struct world *world)
     return is_quiet(world) && corruption_is_repaired(world, &missing);
 }
 
-/* R62: a node that could not read a copy tries again when it starts. Data that stays unreadable
- * keeps it out of the chain until the operator discards the copy. */
-static bool unblock_nodes(struct world *world)
-{
-    if (!faults_restart_blocked(world))
-        return false;
-    for (unsigned round = 0; !run_until(world, is_quiet, QUIET_US); round++)
-        if (round == SIM_CHAINS_MAX || give_up_unreadable_copies(world))
-            return false;
-    return true;
-}
-
-static bool has_blocked_chain(struct world *world)
-{
-    const struct cm_state *state = verify_leader_state(world);
-    for (uint32_t c = 0; state != NULL && c < state->chain_count; c++) {
-        const struct plan_row *row = &state->chains[c].active;
-        if (row->members_count != 1)
-            continue;
-        const struct cn_core *core =
-            sim_node_core(process_find(world, SIM_NODE, row->members[0].node));
-        struct cn_chain_view view;
-        if (core != NULL && cn_core_view(core, c, &view) && view.role == CN_ROLE_NONE &&
-            view.is_blocked)
-            return true;
-    }
-    return false;
-}
-
-/* R62: a chain that was restarted from a blocked copy serves nothing until the operator acts. A
- * client that retries until it succeeds has to wait for that. */
-static bool operations_end(struct world *world)
-{
-    if (run_until(world, is_idle, QUIET_US))
-        return true;
-    return !world->failed && has_blocked_chain(world) && unblock_nodes(world) &&
-           run_until(world, is_idle, QUIET_US);
-}
-
 /* Promise 7: one scrub is enough, and no operator is needed, except to finish a
  * chain-restart-from. */
 static bool heals(struct world *world)
 {
-    if (!run_until(world, is_quiet, QUIET_US) && !unblock_nodes(world))
+    if (!wait_until(world, is_quiet, QUIET_US))
         return false;
     if (!events_include(COVERAGE_CORRUPTION) && !corruption_has_struck() && !stripes_need_scrub())
         return true;
     corruption_scrub_all(world);
-    return run_until(world, is_repaired, QUIET_US);
+    return wait_until(world, is_repaired, QUIET_US);
 }
 
 /* Meanwhile abandoned uploads, replaced chunks and rows that a split chain gave away are collected.
@@ -181,7 +133,7 @@ static void settle(struct world *world)
     uint64_t end = world->now_us + QUIET_US;
     bool is_settled = false;
     while (!is_settled && world->now_us < end) {
-        if (!run_until(world, is_quiet, QUIET_US)) {
+        if (!wait_until(world, is_quiet, QUIET_US)) {
             if (!world->failed)
                 world_fail(world, "the cluster is not quiet any more: %s", text_cstr(&missing));
             return;
@@ -203,27 +155,26 @@ static uint64_t reading_us(void)
  * have healed on other nodes, but no fragment from before a restart goes meanwhile (R100). */
 static void await_giving_up(struct world *world)
 {
-    if (faults_restart_blocked(world) && !run_until(world, is_quiet, QUIET_US))
+    if (give_up_restart_alarmed(world) && !wait_until(world, is_quiet, QUIET_US))
         world_fail(world, "the cluster is not quiet after a restart: %s", text_cstr(&missing));
-    uint64_t end = world->now_us + QUIET_US;
-    while (!world->failed && !give_up_lost_data(world)) {
-        if (world->now_us > end)
-            world_fail(world, "what a restart has lost cannot be given up");
-        world_run_until(world, world->now_us + CODING_POLL_US);
-    }
+    if (!wait_polling(world, give_up_lost_data, QUIET_US))
+        world_fail(world, "what a restart has lost cannot be given up");
+}
+
+static bool bring_coding_to_rest(struct world *world)
+{
+    if (is_quiet(world) && coding_is_at_rest(world, &missing))
+        return true;
+    coding_drop_unfit_policies(world);
+    coding_remove_nodes_again(world);
+    (void)give_up_lost_data(world);
+    return false;
 }
 
 static void await_coding(struct world *world)
 {
-    uint64_t end = world->now_us + QUIET_US;
-    while (!world->failed && !(is_quiet(world) && coding_is_at_rest(world, &missing))) {
-        if (world->now_us > end)
-            world_fail(world, "coding does not come to rest: %s", text_cstr(&missing));
-        coding_drop_unfit_policies(world);
-        coding_remove_nodes_again(world);
-        (void)give_up_lost_data(world);
-        world_run_until(world, world->now_us + CODING_POLL_US);
-    }
+    if (!wait_polling(world, bring_coding_to_rest, QUIET_US))
+        world_fail(world, "coding does not come to rest: %s", text_cstr(&missing));
 }
 
 /* Some worlds then go back to replicas, which has to leave no fragment and lose no byte. */
@@ -233,11 +184,11 @@ static void finish_coding(struct world *world)
     if (world->failed || !events_once_in(4))
         return;
     coding_switch_off(world);
-    if (!run_until(world, coding_is_off, QUIET_US))
+    if (!wait_until(world, coding_is_off, QUIET_US))
         world_fail(world, "coding cannot be switched off");
     await_coding(world);
     archive_read_all();
-    if (!run_until(world, is_idle, reading_us()))
+    if (!wait_until(world, is_idle, reading_us()))
         world_fail(world, "the decoded archive cannot be read");
 }
 
@@ -246,7 +197,7 @@ static void live(struct world *world, struct outcome *outcome)
     populate(world);
     world_run_until(world, world->now_us + 2500000);
     workload_prepare(world->workload);
-    if (!run_until(world, is_ready, PREPARE_US)) {
+    if (!wait_until(world, is_ready, PREPARE_US)) {
         world_fail(world, "the cluster was not ready in time");
         return;
     }
@@ -255,7 +206,7 @@ static void live(struct world *world, struct outcome *outcome)
     faults_begin(world);
     world_run_until(world, world->now_us + world->options.duration_us);
     events_end();
-    if (!run_until(world, are_events_finished, QUIET_US)) {
+    if (!wait_until(world, are_events_finished, QUIET_US)) {
         world_fail(world, "an operator never finishes:%s", text_cstr(&missing));
         return;
     }
@@ -263,7 +214,7 @@ static void live(struct world *world, struct outcome *outcome)
     uint64_t healed_at = world->now_us;
     world_run_until(world, world->now_us + 1000000);
     workload_end(world->workload);
-    if (!operations_end(world) || !run_until(world, is_operator_done, QUIET_US)) {
+    if (!wait_until(world, is_idle, QUIET_US) || !wait_until(world, is_operator_done, QUIET_US)) {
         world_fail(world, "operations are under way for ever");
         return;
     }
@@ -277,17 +228,17 @@ static void live(struct world *world, struct outcome *outcome)
         hosts_verify(world);
     if (!world->failed && world->options.disks_per_host > 0 && !fault_reboot_is_calm(world))
         world_fail(world, "R156: a host that reboots loses a slot");
-    if (run_until(world, is_quiet, QUIET_US))
+    if (wait_until(world, is_quiet, QUIET_US))
         fault_donors_leave(world);
     else
         world_fail(world, "the cluster is not quiet again: %s", text_cstr(&missing));
     workload_read_all(world->workload);
-    if (!run_until(world, is_idle, reading_us()))
+    if (!wait_until(world, is_idle, reading_us()))
         world_fail(world, "the last reads are under way for ever");
     await_giving_up(world);
     coding_end_grace(world);
     snapshots_delete_all();
-    if (!run_until(world, is_idle, QUIET_US))
+    if (!wait_until(world, is_idle, QUIET_US))
         world_fail(world, "a snapshot cannot be deleted");
     if (!world->failed && world->options.coding_width > 0)
         finish_coding(world);

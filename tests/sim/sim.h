@@ -121,8 +121,9 @@ struct sim_kill_plan {
 
 struct world {
     uint32_t crowded_node;       /* hosts_verify() has filled its disk; 0: none */
+    uint32_t crowded_replicas;   /* that it had then */
     uint32_t crowded_old_copies; /* that it last reported */
-    uint64_t crowded_since_us;   /* or since it last deleted one */
+    uint64_t waiting_since_us;   /* the current wait (wait.h) counts its time from here */
     struct sim_options options;
     uint64_t now_us;
     uint64_t sequence;
@@ -431,9 +432,6 @@ const struct cl_map *sim_client_map(const struct sim_process *process);
 void faults_begin(struct world *world);
 /* Everything up, connected and unpaused; good weather. No fault afterwards. */
 void faults_end(struct world *world);
-/* The operator restarts each node that could not read a copy to set it aside. False: there is none.
- */
-bool faults_restart_blocked(struct world *world);
 /* A doomed process dies; its host with it if so said. It starts again after a while. */
 void faults_bury(struct sim_process *process, bool with_host);
 

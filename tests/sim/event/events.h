@@ -94,8 +94,11 @@ bool corruption_is_repaired(struct world *world, struct text *ret_missing);
 
 /* Sends the orders that are still needed. True: none is. */
 bool give_up_lost_data(struct world *world);
-/* The same, but only for copies that an unreadable chunk keeps from being set aside (R62). */
-bool give_up_unreadable_copies(struct world *world);
+/* Restarts each node that reports a set-aside copy with unreadable data. False: there is none. */
+bool give_up_restart_alarmed(struct world *world);
+/* Takes the next step that the status names for such nodes (R62). `restarted` is the bit set of the
+ * nodes that have tried their reads again, and begins empty. False: there is nothing to do. */
+bool give_up_on_alarm(struct world *world, uint32_t *restarted);
 
 /* ---- event_upgrade.c ---- */
 

@@ -1,6 +1,6 @@
 /* After the last reads, an operator gives up what chain restarts have lost: the set-aside copies,
  * as recovered or discarded, and the fragments of the lost histories (R100, R151). A copy with
- * unreadable data is discarded earlier if it keeps a chain from healing (R62). */
+ * unreadable data is discarded earlier if a wait runs out (wait.h). */
 #include "chainnode/core/format/set_aside_stored.h"
 #include "chainnode/core/replica/set_aside_table.h"
 #include "chainnode/core/replica/structs.h"
@@ -117,7 +117,7 @@ static bool try_discard(struct sim_process *node, const struct wire_copy *copy)
     return true;
 }
 
-bool give_up_unreadable_copies(struct world *world)
+static bool give_up_unreadable_copies(struct world *world)
 {
     const struct cm_state *state = verify_leader_state(world);
     if (state == NULL)
@@ -138,6 +138,43 @@ bool give_up_unreadable_copies(struct world *world)
         return false;
     }
     return is_done;
+}
+
+/* The nodes whose heartbeats report a copy with unreadable data, as a bit set. */
+static uint32_t alarmed_nodes(struct world *world)
+{
+    uint32_t nodes = 0;
+    for (uint32_t id = 1; id <= world->options.nodes; id++) {
+        const struct cn_core *core = sim_node_core(process_find(world, SIM_NODE, id));
+        if (core != NULL && (cn_set_aside_summary(core).flags & WIRE_COPY_UNREADABLE) != 0)
+            nodes |= 1U << id;
+    }
+    return nodes;
+}
+
+static bool restart_nodes(struct world *world, uint32_t nodes)
+{
+    for (uint32_t id = 1; id <= world->options.nodes; id++) {
+        if ((nodes & 1U << id) == 0)
+            continue;
+        struct sim_process *node = process_find(world, SIM_NODE, id);
+        world_trace(world, "operator: restart %s, to try its reads again", node->name);
+        fault_kill_node(node, false, RESTART_US);
+    }
+    return nodes != 0;
+}
+
+bool give_up_restart_alarmed(struct world *world)
+{
+    return restart_nodes(world, alarmed_nodes(world));
+}
+
+bool give_up_on_alarm(struct world *world, uint32_t *restarted)
+{
+    uint32_t alarmed = alarmed_nodes(world);
+    uint32_t untried = alarmed & ~*restarted;
+    *restarted |= untried;
+    return restart_nodes(world, untried) || (alarmed != 0 && !give_up_unreadable_copies(world));
 }
 
 static void answered(void *context, const struct cl_effect *done)

@@ -1,7 +1,6 @@
 /* Disks of nodes: slow, full, failing, gone, back from the past. */
 #include "base/contract.h"
 #include "chainnode/core/cn_core.h"
-#include "chainnode/core/replica/set_aside_table.h"
 #include "config_master/core/state/cm_state.h"
 #include "tests/sim/coding/coding.h"
 #include "tests/sim/deletion/losses.h"
@@ -140,30 +139,6 @@ void fault_short_walks(struct world *world)
     world_plan(world, us, walks_are_whole, NULL, 0);
     if (world_once_in(world, 2))
         fault_kill_node(fault_pick(world, SIM_NODE), false, 1000000);
-}
-
-/* A head that keeps unreadable leftovers still serves, so only its node's summary shows it. */
-static bool is_blocked(const struct cn_core *core)
-{
-    struct cn_chain_view view;
-    for (uint32_t c = 0; core != NULL && c < SIM_CHAINS_MAX; c++)
-        if (cn_core_view(core, c, &view) && view.is_blocked)
-            return true;
-    return core != NULL && (cn_set_aside_summary(core).flags & WIRE_COPY_UNREADABLE) != 0;
-}
-
-bool faults_restart_blocked(struct world *world)
-{
-    bool has_restarted = false;
-    for (uint32_t id = 1; id <= world->options.nodes; id++) {
-        struct sim_process *node = process_find(world, SIM_NODE, id);
-        if (!is_blocked(sim_node_core(node)))
-            continue;
-        world_trace(world, "operator: restart %s, whose disk is readable again", node->name);
-        fault_kill_node(node, false, 1000000);
-        has_restarted = true;
-    }
-    return has_restarted;
 }
 
 static uint64_t applied_at(const struct sim_process *node, uint32_t chain)
