@@ -1,6 +1,6 @@
 /* Field lists for deletion records, which are the masters' permission to delete what is left of a
- * bucket, a snapshot, a coding group or a chain's lost history (R149-R151). Only wire/messages.h
- * includes this; its head says how such a list is read and extended. */
+ * bucket, a snapshot, a coding group, a loss or a chain's lost history (R144, R149-R151). Only
+ * wire/messages.h includes this; its head says how such a list is read and extended. */
 #ifndef CATENA_WIRE_DELETION_FIELDS_H
 #define CATENA_WIRE_DELETION_FIELDS_H
 
@@ -9,10 +9,11 @@ enum wire_deletion_kind {
     WIRE_DELETED_SNAPSHOT,
     WIRE_DELETED_GROUP,
     WIRE_DELETED_HISTORY, /* the id is the number of a chain */
+    WIRE_DELETED_RECORDS, /* those of a loss (R144); its head chooses the id */
 };
 
 enum {
-    WIRE_DELETION_KINDS = WIRE_DELETED_HISTORY + 1,
+    WIRE_DELETION_KINDS = WIRE_DELETED_RECORDS + 1,
     WIRE_DELETIONS_KEPT = 1024,     /* the newest records stay although every node has obeyed */
     WIRE_DELETIONS_MAX = 65536,     /* beyond this, the oldest go although some node has not */
     WIRE_DELETIONS_PER_PAGE = 2048, /* of a map */

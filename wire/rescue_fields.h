@@ -56,7 +56,6 @@ enum wire_rescue_step {
     WIRE_RESCUE_RECOVERED, /* every object of the copy exists elsewhere */
     WIRE_RESCUE_DISCARD,   /* `locked` versions were found to exist elsewhere, or have expired */
     WIRE_RESCUE_GIVE_UP,   /* to the head of `chain`: give up its open losses (R144) */
-    WIRE_RESCUE_UNMARK,    /* before a GIVE_UP: the copy no longer counts as recovered */
 };
 
 /* operator -> node. Except for COPIES and GIVE_UP, number, chain and restart_epoch name one
@@ -73,7 +72,8 @@ enum wire_rescue_step {
     F(ID128, upload, 0)                                                                            \
     F(U32, index, 0)                                                                               \
     F(U64, locked, 0)                                                                              \
-    F(BOOL, knows_stubs, 0) /* the answer to CHUNK may be `coded` (R103) */
+    F(BOOL, knows_stubs, 0)  /* the answer to CHUNK may be `coded` (R103) */                       \
+    F(BOOL, if_recovered, 0) /* DISCARD is refused unless the copy is RECOVERED */
 
 /* An object, version or delete marker of a set-aside copy. */
 #define WIRE_FIELDS_lost_object(F)                                                                 \

@@ -24,6 +24,7 @@
 #include "chainnode/core/state/effects.h"
 #include "chainnode/core/state/state.h"
 #include "chainnode/core/structs.h"
+#include "chainnode/core/write/lost_ranges.h"
 
 enum { TEXT_BYTES_MAX = 400, REPORTS_PER_GAP = 512 };
 
@@ -185,6 +186,7 @@ static void send_heartbeat(struct cn_core *core)
     cn_old_copies_tell(core, &beat);
     beat.set_aside = cn_set_aside_summary(core);
     cn_discards_report(core, &beat);
+    cn_lost_ranges_report(core, &beat);
     cn_quotas_tell(core, &beat);
     cn_cuts_report(core, &beat);
     cn_catalog_report(core, &beat);

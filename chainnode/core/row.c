@@ -358,6 +358,7 @@ void cn_recv_config(struct cn_core *core, const struct wire_message *message)
         install_page(core, &core->pages[i].u.config);
     install_page(core, config);
     cn_deletions_install(core, config);
+    cn_recovered_check_losses(core);
     cn_catalog_install(core, config);
     cn_groups_install(core, config);
     cn_coding_follow_map(core);

@@ -16,7 +16,7 @@ enum catena_copy_state {
     CATENA_COPY_WAITING,    /* newer than a restart; set aside once the chain has a live replica */
     CATENA_COPY_MOVING,     /* being set aside */
     CATENA_COPY_SET_ASIDE,  /* neither recovered nor discarded */
-    CATENA_COPY_RECOVERED,  /* until it is discarded, or any chain restarts or gives up records */
+    CATENA_COPY_RECOVERED,  /* until it is discarded, or any chain restarts or loses records */
     CATENA_COPY_DISCARDING, /* being deleted */
 };
 
@@ -92,7 +92,7 @@ struct catena_recovery {
  * What is there already is not written again, so an interrupted call is simply repeated. If nothing
  * failed the copy becomes RECOVERED; otherwise the result is CATENA_CORRUPT. *ret_recovery is set
  * in any case. CATENA_BUCKET_EXISTS: a bucket of that name is in other use. CATENA_BUSY: a chain
- * was restarted during the call; repeat it. */
+ * was restarted or lost records during the call; repeat it. */
 CATENA_API enum catena_status catena_admin_recover(struct catena_client *client,
                                                    const struct catena_copy *copy,
                                                    const struct catena_recover_options *options,
@@ -127,9 +127,8 @@ catena_admin_lost_fragments_discard(struct catena_client *client,
                                     const struct catena_lost_fragments *fragments);
 
 /* Gives up the lost records of a chain, which catena_damaged_get lists: their keys no longer exist,
- * and can be listed and written again. First, the RECOVERED copies of all nodes that answer become
- * SET_ASIDE again. Nothing else changes. CATENA_BUSY: the chain was still being repaired at the
- * deadline. CATENA_UNSUPPORTED: the cluster is below feature level 10, or only
+ * and can be listed and written again. Nothing else changes. CATENA_BUSY: the chain was still being
+ * repaired at the deadline. CATENA_UNSUPPORTED: the cluster is below feature level 10, or only
  * catena_admin_chain_restart_from can give up this loss, because its bounds are not known. */
 CATENA_API enum catena_status catena_admin_give_up(struct catena_client *client, uint32_t chain);
 

@@ -31,6 +31,7 @@
 #include "config_master/core/retired/obedience.h"
 #include "config_master/core/retired/orders.h"
 #include "config_master/core/snapshots/snapshots.h"
+#include "config_master/core/state/deletions.h"
 #include "config_master/core/status/durability.h"
 #include "config_master/core/status/jobs.h"
 
@@ -166,6 +167,9 @@ static void accept(struct cm_core *core, struct cm_conn *conn, const struct wire
     cm_op_quota_heard(core);
     cm_snapshots_heard(core, beat);
     cm_obedience_heard(core, beat);
+    if (beat->unrecorded_loss != 0 && cm_deletions_lack_loss(core->state, beat->unrecorded_loss))
+        (void)cm_propose_item(
+            core, &(struct cm_item){.kind = CM_ITEM_LOSS, .u.loss_id = beat->unrecorded_loss});
     if (beat->wants_time)
         cm_time_commit(core);
 }

@@ -15,7 +15,6 @@ struct cn_set_aside {
     bool is_undeletable;    /* discarded, but some of its records can be neither read nor deleted */
     uint64_t walk_conn;     /* the newest connection on which an operator has listed its objects */
     uint64_t outdated_conn; /* walk_conn when a chain last dropped data; 0: none */
-    uint64_t unmark_token;  /* of the batch that stores the removal of its `recovered` mark */
     struct {                /* an operator's DISCARD that waits for the masters' order (R147) */
         uint64_t conn;
         uint64_t request;

@@ -403,20 +403,18 @@ static bool has_new_restart(const struct cn_core *core, const struct cn_chain *c
     return true;
 }
 
-/* Some chain drops data, and with it perhaps what an operator has recovered or found there. */
+/* Some chain has lost data, and with it perhaps what an operator has recovered or found there. */
 static void unmark(struct cn_core *core, struct cn_set_aside *aside)
 {
     bool is_recovered = aside->copy.state == WIRE_COPY_RECOVERED;
     aside->outdated_conn = aside->walk_conn;
     if (aside->discard.until_us != 0 && (is_recovered || aside->copy.locked > 0))
-        end_discard(
-            core, aside,
-            "a chain was restarted or gave up records, so the copy must be recovered again");
+        end_discard(core, aside,
+                    "a chain was restarted or lost records, so the copy must be recovered again");
     if (!is_recovered)
         return;
     aside->copy.state = WIRE_COPY_SET_ASIDE;
     cn_set_aside_put(aside, cn_stored_map_batch(core));
-    aside->unmark_token = core->next_token + 1;
     core->is_map_wanted = true;
     core->is_beat_wanted = true;
 }
@@ -433,15 +431,25 @@ void cn_recovered_check_row(struct cn_core *core, const struct cn_chain *chain,
         unmark(core, aside);
 }
 
-/* No row shows a give-up. Its client asks until a crash cannot bring the mark back. */
-static void take_unmark(struct cn_core *core, const struct cn_event *event,
-                        struct cn_set_aside *aside)
+/* A record that the masters have forgotten may have been that of a loss. */
+static bool has_new_loss(const struct cn_core *core)
 {
-    unmark(core, aside);
-    if (aside->unmark_token > core->stored_token)
-        refuse(core, event, ERR_BUSY, "the state of a set-aside copy is not stored yet; try again");
-    else
-        (void)answer(core, event);
+    const struct cn_deletions *all = CN_DELETIONS(core);
+    const struct wire_deletion *record;
+    for (size_t at = 0; (record = map_next(&all->by_id[WIRE_DELETED_RECORDS], &at, NULL)) != NULL;)
+        if (record->version > core->stored_map)
+            return true;
+    return all->floor > core->stored_map;
+}
+
+void cn_recovered_check_losses(struct cn_core *core)
+{
+    struct map *copies = &CN_RESCUE(core)->set_aside;
+    if (copies->count == 0 || !has_new_loss(core))
+        return;
+    size_t cursor = 0;
+    for (struct cn_set_aside *aside; (aside = map_next(copies, &cursor, NULL)) != NULL;)
+        unmark(core, aside);
 }
 
 /* Each walk has a connection of its own, and later connections have higher numbers. */
@@ -454,9 +462,13 @@ static void take_order(struct cn_core *core, const struct cn_event *event,
         refuse(core, event, ERR_CORRUPT, "some records of the copy cannot be read");
     else if (aside->outdated_conn != 0 && event->conn <= aside->outdated_conn)
         refuse(core, event, ERR_BUSY,
-               "a chain was restarted or gave up records during the command; run it again");
+               "a chain was restarted or lost records during the command; run it again");
     else if (ask->step == WIRE_RESCUE_RECOVERED)
         set_state(core, event->conn, ask->request, aside, WIRE_COPY_RECOVERED);
+    else if (ask->if_recovered && aside->copy.state != WIRE_COPY_RECOVERED)
+        refuse(core, event, ERR_PROTECTED,
+               "a chain was restarted or lost records since the copy was recovered; run catena "
+               "admin recover again");
     else if (is_unreadable && has_object_lock(core) && !has_counted_all_locked(core, aside))
         refuse(core, event, ERR_PROTECTED,
                "some records of the copy cannot be read, and they may be locked versions; restart "
@@ -474,7 +486,7 @@ void cn_recv_rescue(struct cn_core *core, const struct cn_event *event)
 {
     const struct wire_rescue *ask = &event->message->u.rescue;
     struct cn_set_aside *aside = map_get(&CN_RESCUE(core)->set_aside, ask->number);
-    if (ask->step > WIRE_RESCUE_UNMARK)
+    if (ask->step > WIRE_RESCUE_DISCARD)
         refuse(core, event, ERR_UNSUPPORTED, NULL);
     else if (core->map_version == 0)
         refuse(core, event, ERR_NOT_READY, "the node has not heard from the masters yet");
@@ -491,8 +503,6 @@ void cn_recv_rescue(struct cn_core *core, const struct cn_event *event)
         read_next(core, event, aside);
     else if (ask->step == WIRE_RESCUE_CHUNK)
         read_chunk(core, event);
-    else if (ask->step == WIRE_RESCUE_UNMARK)
-        take_unmark(core, event, aside);
     else
         take_order(core, event, aside);
 }

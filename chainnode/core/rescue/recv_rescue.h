@@ -9,6 +9,9 @@ void cn_recv_rescue(struct cn_core *core, const struct cn_event *event);
  * has recovered, or has found in the chain, so no copy counts as recovered any more. */
 void cn_recovered_check_row(struct cn_core *core, const struct cn_chain *chain,
                             const struct cn_row *row);
+/* The same for a loss (R144) that the stored map lacks. Call it after the deletion records of a map
+ * are installed, and before its version is stored. */
+void cn_recovered_check_losses(struct cn_core *core);
 /* Names the copies that an operator has given up, and refuses a DISCARD that has waited too long.
  */
 void cn_discards_report(struct cn_core *core, struct wire_heartbeat *beat);

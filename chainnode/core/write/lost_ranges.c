@@ -15,6 +15,7 @@
 #include "chainnode/core/repair/structs.h"
 #include "chainnode/core/replica/refuse.h"
 #include "chainnode/core/replica/rotten.h"
+#include "chainnode/core/replica/structs.h"
 #include "chainnode/core/state/effects.h"
 #include "chainnode/core/state/losses.h"
 #include "chainnode/core/state/state.h"
@@ -78,6 +79,32 @@ static void declare(struct cn_core *core, struct cn_chain *chain)
     lost->log = (struct cn_gap_log){0};
     order(core, chain, &losses, &lost->deficit, NULL);
     CN_LOSS_WORK(chain)->due_us = 0;
+}
+
+/* ---- the masters' record ---- */
+
+/* The id of an open loss that has no deletion record, or 0. Every head computes the same one. */
+static uint64_t unrecorded_loss(const struct cn_core *core, const struct cn_chain *chain)
+{
+    for (uint32_t i = 0; i < chain->losses.count; i++) {
+        const struct cn_loss *loss = &chain->losses.items[i];
+        if (!origin_is_none(loss->given_up))
+            continue;
+        const uint64_t name[] = {chain->id, loss->declared.epoch, loss->declared.lsn};
+        uint64_t id = hash_bytes(slice_of(name, sizeof name), 0) | 1;
+        if (map_get(&CN_DELETIONS(core)->by_id[WIRE_DELETED_RECORDS], id) == NULL)
+            return id;
+    }
+    return 0;
+}
+
+void cn_lost_ranges_report(const struct cn_core *core, struct wire_heartbeat *beat)
+{
+    LIST_FOREACH (link, &core->active) {
+        const struct cn_chain *chain = CONTAINER_OF(link, struct cn_chain, active);
+        if (beat->unrecorded_loss == 0 && cn_is_head(chain))
+            beat->unrecorded_loss = unrecorded_loss(core, chain);
+    }
 }
 
 /* ---- filling ---- */
@@ -343,6 +370,8 @@ static uint64_t step_chain(struct cn_core *core, struct cn_chain *chain)
         declare(core, chain);
     else if (offers != NULL)
         fill(core, chain, offers, index);
+    else if (unrecorded_loss(core, chain) != 0)
+        return core->now_us + LOOK_AGAIN_US;
     else
         continue_giving_up(core, chain);
     return core->now_us + STEP_US;

@@ -9,6 +9,8 @@
 void cn_lost_ranges_step(struct cn_core *core);
 uint64_t cn_lost_ranges_due_us(const struct cn_core *core);
 void cn_lost_ranges_end_epoch(struct cn_chain *chain);
+/* Asks the masters to record an open loss of a chain that this node heads. */
+void cn_lost_ranges_report(const struct cn_core *core, struct wire_heartbeat *beat);
 
 /* Answers when the chain has no open loss. Until then it refuses as BUSY, and is asked again. */
 void cn_recv_give_up(struct cn_core *core, const struct cn_event *event);

@@ -22,6 +22,7 @@ struct walk {
     struct catena_recovery result;
     uint64_t locked_safe;    /* versions with a protection that has ended, or holds elsewhere */
     uint64_t locked_missing; /* the others */
+    bool if_recovered;       /* a discard without force: the listed state may be outdated */
 };
 
 /* ---- protection ---- */
@@ -356,7 +357,8 @@ static enum catena_status walk_begin(struct walk *walk)
 static enum catena_status walk_end(struct walk *walk, enum catena_status status,
                                    enum wire_rescue_step step, bool gives_order)
 {
-    struct wire_rescue ask = {.step = (uint8_t)step, .locked = walk->locked_safe};
+    struct wire_rescue ask = {
+        .step = (uint8_t)step, .locked = walk->locked_safe, .if_recovered = walk->if_recovered};
     struct wire_message reply;
     if (status == CATENA_OK && gives_order &&
         (status = rescue_link_ask(&walk->link, ask, &reply)) == CATENA_OK)
@@ -399,8 +401,10 @@ enum catena_status catena_admin_discard(struct catena_client *client,
                                         const struct catena_copy *copy, const char *suffix,
                                         bool is_forced)
 {
-    struct walk walk = {
-        .client = client, .copy = copy, .options = {.suffix = suffix, .is_dry_run = true}};
+    struct walk walk = {.client = client,
+                        .copy = copy,
+                        .options = {.suffix = suffix, .is_dry_run = true},
+                        .if_recovered = !is_forced};
     enum catena_status status = walk_begin(&walk);
     if (status == CATENA_OK && copy->locked > 0)
         status = walk_objects(&walk);
@@ -417,7 +421,7 @@ enum catena_status catena_admin_discard(struct catena_client *client,
             "recover, discard the copy with --force",
             copy->is_unreadable
                 ? "some records of the copy cannot be read"
-                : "the copy was not recovered completely, or a chain was restarted or gave up "
+                : "the copy was not recovered completely, or a chain was restarted or lost "
                   "records since");
     return walk_end(&walk, status, WIRE_RESCUE_DISCARD, true);
 }

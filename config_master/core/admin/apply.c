@@ -152,6 +152,7 @@ static void apply_admin(struct cm_apply *apply, const struct cm_item *item)
     case CM_ITEM_SNAPSHOT_ADOPT:
     case CM_ITEM_SNAPSHOTS_EXPIRE:
     case CM_ITEM_DELETIONS_FORGET:
+    case CM_ITEM_LOSS:
     case CM_ITEM_GROUP:
     case CM_ITEM_RETIRED:
     case CM_ITEM_SINGLE_WRITES:
@@ -232,6 +233,9 @@ static void apply_item(struct cm_apply *apply, const struct cm_item *item)
         break;
     case CM_ITEM_DELETIONS_FORGET:
         cm_deletions_forget(apply->state, item->u.obeyed_version);
+        break;
+    case CM_ITEM_LOSS:
+        cm_deletions_add_loss(apply->state, item->u.loss_id, apply->index);
         break;
     case CM_ITEM_GROUP:
         apply_group(apply, item);

@@ -109,7 +109,9 @@ void cm_orders_give(struct cm_core *core, const struct wire_heartbeat *beat,
         order_replica(core, node, beat, reply);
     struct wire_retired orders[WIRE_ORDERS_MAX];
     uint32_t count = 0;
-    for (uint32_t i = 0; i < beat->given_up_count && count < WIRE_ORDERS_MAX; i++)
+    /* R62: a restart or a loss that the node has not seen may end its request. */
+    bool is_current = beat->newest_map >= core->state->restart_version;
+    for (uint32_t i = 0; is_current && i < beat->given_up_count && count < WIRE_ORDERS_MAX; i++)
         if (beat->given_up[i].kind == WIRE_RETIRED_SET_ASIDE &&
             decide(core, node, &beat->given_up[i]) == DELETE)
             orders[count++] = beat->given_up[i];

@@ -245,8 +245,8 @@ struct cm_state {
     uint64_t applied; /* index of the last command applied */
     uint64_t version;
     uint64_t head_version; /* index of the last change of any chain's head (R37) */
-    /* A map of this version has every chain restart (R148); 0: there was none. It is not stored, so
-     * after a snapshot it is that snapshot's version. */
+    /* A map of this version has every chain restart and later loss (R62, R148); 0: there was no
+     * restart. It is not stored, so after a snapshot it is that snapshot's version. */
     uint64_t restart_version;
     uint32_t replicas;
     uint32_t chain_count;

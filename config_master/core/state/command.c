@@ -367,6 +367,9 @@ static void item_body_write(struct cm_writer *writer, const struct cm_item *item
         cm_write_bytes(writer, item->u.bucket_history.name);
         cm_write_u8(writer, item->u.bucket_history.is_kept ? 1 : 0);
         break;
+    case CM_ITEM_LOSS:
+        cm_write_u64(writer, item->u.loss_id);
+        break;
     case CM_ITEM_DELETIONS_FORGET:
         cm_write_u64(writer, item->u.obeyed_version);
         break;
@@ -611,6 +614,9 @@ static void item_body_read(struct cm_reader *body, struct cm_item *item)
         item->u.bucket_history.name = cm_read_bytes(body, BOUND_BUCKET_NAME_MAX);
         item->u.bucket_history.is_kept = cm_read_bool(body);
         break;
+    case CM_ITEM_LOSS:
+        item->u.loss_id = cm_read_u64(body);
+        break;
     case CM_ITEM_DELETIONS_FORGET:
         item->u.obeyed_version = cm_read_u64(body);
         break;
@@ -670,7 +676,7 @@ static void item_body_read(struct cm_reader *body, struct cm_item *item)
 static bool is_kind(uint8_t kind)
 {
     return (kind >= CM_ITEM_REGISTER_NODE && kind <= CM_ITEM_BUCKET_VERSIONING) ||
-           kind == CM_ITEM_DELETIONS_FORGET || kind == CM_ITEM_HISTORY_DISCARD ||
+           (kind >= CM_ITEM_DELETIONS_FORGET && kind <= CM_ITEM_LOSS) ||
            kind == CM_ITEM_NODE_RETURN || kind == CM_ITEM_KEYS_BLOCK ||
            (kind >= CM_ITEM_CHAIN_RESTART && kind <= CM_ITEM_RETIRED) ||
            (kind >= CM_ITEM_CERTIFICATE_REVOKE && kind <= CM_ITEM_TIME) || kind == CM_ITEM_TERM;

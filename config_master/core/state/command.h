@@ -131,6 +131,7 @@ enum cm_item_kind {
     CM_ITEM_RETIRED = 50,
     CM_ITEM_DELETIONS_FORGET = 54,
     CM_ITEM_HISTORY_DISCARD = 55,
+    CM_ITEM_LOSS = 56,
     CM_ITEM_TERM = 57, /* this command and the following ones are of that term (R152) */
     CM_ITEM_KEYS_BLOCK = 70,
 };
@@ -303,6 +304,7 @@ struct cm_item {
         } bucket_coding;
         uint64_t term_id;
         uint64_t obeyed_version; /* DELETIONS_FORGET */
+        uint64_t loss_id;
         struct {
             uint32_t chain;
             uint64_t epoch; /* of the restart that the operator has seen */

@@ -89,6 +89,22 @@ void cm_deletion_add(struct cm_state *state, struct wire_deletion record)
         state->version = record.version;
 }
 
+bool cm_deletions_lack_loss(const struct cm_state *state, uint64_t id)
+{
+    return state->deletions.first_ids.index != 0 &&
+           cm_deletion_find(state, WIRE_DELETED_RECORDS, id) == NULL;
+}
+
+void cm_deletions_add_loss(struct cm_state *state, uint64_t id, uint64_t version)
+{
+    if (!cm_deletions_lack_loss(state, id))
+        return;
+    cm_deletion_add(
+        state, (struct wire_deletion){.kind = WIRE_DELETED_RECORDS, .id = id, .version = version});
+    if (state->restart_version != 0) /* otherwise no node has a set-aside copy */
+        state->restart_version = version;
+}
+
 void cm_deletions_restore(struct cm_state *state, const struct wire_message *pages, uint32_t count)
 {
     const struct wire_config *first = &pages[0].u.config;

@@ -19,6 +19,10 @@ const struct wire_deletion *cm_deletion_find(const struct cm_state *state,
 void cm_deletions_begin(struct cm_state *state, uint64_t index);
 /* It does nothing before cm_deletions_begin. At the limit, the oldest records are forgotten. */
 void cm_deletion_add(struct cm_state *state, struct wire_deletion record);
+/* Whether a loss (R144) can have a record, and has none. */
+bool cm_deletions_lack_loss(const struct cm_state *state, uint64_t id);
+/* Adds that record, unless it exists. */
+void cm_deletions_add_loss(struct cm_state *state, uint64_t id, uint64_t version);
 /* Forgets the records up to this version, except for the newest WIRE_DELETIONS_KEPT. */
 void cm_deletions_forget(struct cm_state *state, uint64_t obeyed_version);
 /* Replaces the records by those of a node's stored map. */

@@ -329,7 +329,7 @@ give_up() {
     exits 3 admin give-up 1 --yes
     exits 2 admin give-up 0
     says 'LOST .* after data/in/11'
-    copies_are recovered >/dev/null || complain "the copy is not recovered"
+    until_true 20 "the loss makes the copy undecided" copies_are set-aside
     exits 0 admin give-up all --yes
     copies_are set-aside >/dev/null || complain "a copy counts as recovered after a give-up"
     exits 10 admin discard all --yes

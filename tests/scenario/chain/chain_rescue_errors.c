@@ -43,7 +43,7 @@ END_TEST
 START_TEST(a_step_of_a_later_release_is_not_taken_for_a_discard)
 {
     struct wire_rescue order = aside_order(aside_return(), WIRE_RESCUE_DISCARD);
-    order.step = WIRE_RESCUE_UNMARK + 1;
+    order.step = WIRE_RESCUE_GIVE_UP + 1;
     assert_refused(world, aside_ask(order), ERR_UNSUPPORTED);
     world_advance(world, SETTLE_US);
     ck_assert_int_eq(aside_listed().state, WIRE_COPY_SET_ASIDE);

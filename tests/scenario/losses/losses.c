@@ -115,6 +115,22 @@ enum err list_result(struct wire_list list)
     return result_of(world_list_by(world, world_tail(world, 0), list));
 }
 
+void record_loss(void)
+{
+    static struct wire_deletion records[64];
+    uint64_t id = world->nodes[world_head(world, 0)].unrecorded_loss;
+    if (id == 0)
+        return;
+    ck_assert(world->deletions_count == 0 || world->deletions == records);
+    ck_assert_uint_lt(world->deletions_count, ARRAY_COUNT(records));
+    if (world->first_ids.index == 0) /* absence from the map still deletes */
+        world->first_ids = (struct wire_first_ids){UINT64_MAX, UINT64_MAX};
+    records[world->deletions_count++] = (struct wire_deletion){
+        .kind = WIRE_DELETED_RECORDS, .id = id, .version = world->version + 1};
+    world->deletions = records;
+    push_map();
+}
+
 enum err give_up(void)
 {
     enum err err = ERR_BUSY;
@@ -125,6 +141,7 @@ enum err give_up(void)
         world_client(world, world_head(world, 0), OPERATOR, &message);
         err = result_of(message.u.rescue.request);
         world_advance(world, 100000);
+        record_loss();
     }
     return err;
 }

@@ -35,6 +35,8 @@ void assert_get(unsigned object, const char *value);
 void assert_get_fails(unsigned object, enum err err);
 /* The error of a listing at the tail, or ERR_OK. */
 enum err list_result(struct wire_list list);
+/* The masters record the loss that the head has reported, if any, and push the map. */
+void record_loss(void);
 /* Repeats the order until the head accepts or refuses it. */
 enum err give_up(void);
 const struct wire_damage_listed *list_damage(uint32_t node);

@@ -1,4 +1,4 @@
-/* A copy counts as recovered only until the next restart or give-up of any chain (R62). */
+/* A copy counts as recovered only until the next restart of any chain (R62). */
 #include "chainnode/core/replica/set_aside_table.h"
 #include "tests/scenario/chain/lib/set_aside_copy.h"
 #include "tests/scenario/restart/restarts.h"
@@ -150,17 +150,25 @@ START_TEST(a_discard_ends_when_the_node_learns_of_a_restart)
 }
 END_TEST
 
-START_TEST(the_order_before_a_give_up_succeeds_once_the_mark_is_gone_from_the_disk)
+static uint64_t discard_if_recovered(struct wire_copy listed)
 {
-    uint64_t walk = begin_walk(new_conn());
-    uint64_t conn = new_conn();
-    assert_refused(world, order(conn, WIRE_RESCUE_UNMARK), ERR_BUSY);
+    struct wire_rescue ask = aside_order(listed, WIRE_RESCUE_DISCARD);
+    ask.request = ++world->next_request;
+    ask.if_recovered = true;
+    world_client(world, 1, new_conn(),
+                 &(struct wire_message){.type = WIRE_RESCUE, .u.rescue = ask});
     world_advance(world, SETTLE_US);
-    (void)expect_reply(order(conn, WIRE_RESCUE_UNMARK), WIRE_RESCUED);
-    assert_refused(world, order(walk, WIRE_RESCUE_RECOVERED), ERR_BUSY);
+    return ask.request;
+}
+
+START_TEST(a_plain_discard_is_refused_if_a_restart_follows_its_listing)
+{
+    struct wire_copy listed = aside_listed();
+    restart_from(0, 3);
+    assert_refused(world, discard_if_recovered(listed), ERR_PROTECTED);
     assert_state(WIRE_COPY_SET_ASIDE);
     recover();
-    assert_state(WIRE_COPY_RECOVERED);
+    (void)expect_reply(discard_if_recovered(listed), WIRE_RESCUED);
 }
 END_TEST
 
@@ -175,7 +183,7 @@ int main(void)
         a_later_recovery_does_not_make_an_outdated_one_count,
         a_discard_that_looked_for_locked_versions_before_a_restart_is_refused,
         a_discard_ends_when_the_node_learns_of_a_restart,
-        the_order_before_a_give_up_succeeds_once_the_mark_is_gone_from_the_disk,
+        a_plain_discard_is_refused_if_a_restart_follows_its_listing,
     };
     return fixture_run("chain_restart_recovered", tests, ARRAY_COUNT(tests), set_up);
 }

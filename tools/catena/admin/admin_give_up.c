@@ -46,25 +46,11 @@ static void print_json(const struct catena_damaged_list *list, const char *chain
     json_finish(&json);
 }
 
-/* A node that has not answered keeps the marks of its set-aside copies (R62). */
-static void note_copies(struct cli *cli)
-{
-    struct catena_copies copies;
-    if (cli->is_json || catena_admin_copies_list(cli->client, &copies) != CATENA_OK)
-        return;
-    copies_note_silent(cli, &copies);
-    if (copies.silent_count > 0)
-        cli_note(cli, "if such a node returns with set-aside copies, run catena admin recover all "
-                      "NODE before you discard them, even if they are listed as recovered");
-    catena_copies_release(&copies);
-}
-
 static enum cli_exit give_up(struct cli *cli, const struct catena_damaged_list *list,
                              const char *chains, uint32_t chain_count)
 {
     bool is_dry_run = cli_value(cli, "dry-run") != NULL;
-    size_t lost = show(cli, list, chains);
-    if (lost == 0 && !cli->is_json)
+    if (show(cli, list, chains) == 0 && !cli->is_json)
         cli_note(cli,
                  "no records are lost there, so nothing is given up. An object whose chunks or "
                  "value are lost is stored again or deleted instead");
@@ -74,8 +60,6 @@ static enum cli_exit give_up(struct cli *cli, const struct catena_damaged_list *
             "admin give-up removes the lost records for good, and stale replicas that "
             "may have older ones are overwritten. Start every node that is down first. "
             "If that does not help, catena salvage can export what is left; then add --yes");
-    if (lost > 0)
-        note_copies(cli);
     for (uint32_t chain = 0; chain < chain_count && !is_dry_run; chain++) {
         if (!chain_list_has(chains, chain) || !has_lost_records(list, chain))
             continue;

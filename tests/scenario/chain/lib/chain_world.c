@@ -208,6 +208,7 @@ static void heartbeat(struct world *world, struct world_node *node,
         return;
     node->map_version = beat->map_version;
     node->says_full = beat->is_full;
+    node->unrecorded_loss = beat->unrecorded_loss;
     node->old_copies = beat->old_copies;
     node->vacancies = beat->vacancies_count;
     for (uint32_t i = 0; i < beat->chains_count; i++)
@@ -654,6 +655,7 @@ void world_push(struct world *world, uint32_t id)
         .first_ids = world->first_ids,
         .deletions = world->deletions,
         .deletions_count = world->deletions_count,
+        .deletions_floor = world->deletions_floor,
         .groups = world->groups,
         .groups_count = world->groups_count,
         .snapshots = world->snapshots,

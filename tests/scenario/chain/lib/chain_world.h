@@ -51,10 +51,11 @@ struct world_node {
     bool is_deaf;         /* the master's pushes do not reach it */
     bool is_beat_lost;    /* heartbeats and their replies are lost */
     uint64_t beats_unanswered;
-    uint64_t map_version; /* as it reported */
-    bool says_full;       /* the same */
-    uint32_t old_copies;  /* the same */
-    uint32_t vacancies;   /* the same */
+    uint64_t map_version;     /* as it reported */
+    bool says_full;           /* the same */
+    uint32_t old_copies;      /* the same */
+    uint32_t vacancies;       /* the same */
+    uint64_t unrecorded_loss; /* the same */
     bool is_flush_due;
     enum err halted;
     uint32_t left_behind;    /* how often chains were to be */
@@ -117,6 +118,7 @@ struct world {
     struct wire_first_ids first_ids;       /* all zero: absence from the map deletes (R149) */
     const struct wire_deletion *deletions; /* the test owns them */
     uint32_t deletions_count;
+    uint64_t deletions_floor;
     struct wire_coding_policy coding;      /* of the bucket */
     struct wire_bucket_info second_bucket; /* all zero: there is none */
     bool are_leases_off;

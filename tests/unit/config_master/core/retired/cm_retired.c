@@ -475,6 +475,40 @@ START_TEST(a_new_leader_does_not_take_a_stopped_node_to_have_no_set_aside_copy)
 }
 END_TEST
 
+static uint64_t old_map; /* the drained node has no newer one; 0: it has the newest */
+
+/* Another node reports a loss. */
+static void misses_a_loss(const struct world_node *node, struct wire_heartbeat *beat)
+{
+    beat->unrecorded_loss = node->id == DRAINED ? 0 : 77;
+    beat->given_up = &set_aside;
+    beat->given_up_count = node->id == DRAINED;
+    if (node->id == DRAINED && old_map != 0)
+        beat->map_version = old_map;
+    beat->newest_map = beat->map_version;
+}
+
+START_TEST(a_node_that_has_not_seen_a_loss_neither_discards_nor_ends_its_drain)
+{
+    start(4);
+    restart_a_chain_without_the_node();
+    world_restart(&world, DRAINED);
+    run_s(2);
+    ck_assert_uint_eq(status()->drains->chains, 0);
+    old_map = state()->version;
+    world.on_beat = misses_a_loss;
+    run_s(2);
+    ck_assert_uint_eq(state()->deletions.count, 1);
+    ck_assert_uint_eq(world_node(&world, DRAINED)->order_count, 0);
+    ck_assert_int_eq(remove_node(), ERR_BUSY);
+    old_map = 0;
+    run_s(2);
+    ck_assert_uint_eq(world_node(&world, DRAINED)->order_count, 1);
+    ck_assert_int_eq(remove_node(), ERR_OK);
+    world_release(&world);
+}
+END_TEST
+
 /* ---- donors ---- */
 
 /* The node is drained, removed and started again. Returns a chain of which it has a replica. */
@@ -651,6 +685,7 @@ SUITE_MAIN("cm_retired", a_replica_is_listed_while_it_has_no_role_and_is_on_the_
            a_set_aside_copy_keeps_a_drain_open_also_when_the_node_is_stopped,
            a_drain_ends_only_when_the_node_has_seen_every_chain_restart,
            a_new_leader_does_not_take_a_stopped_node_to_have_no_set_aside_copy,
+           a_node_that_has_not_seen_a_loss_neither_discards_nor_ends_its_drain,
            a_removed_disk_with_a_set_aside_copy_is_admitted,
            a_removed_disk_is_admitted_if_its_replica_is_ahead_of_a_restart,
            a_removed_disk_is_admitted_if_the_chain_went_back_to_another_history,
