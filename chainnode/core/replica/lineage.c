@@ -398,10 +398,11 @@ static bool has_work(const struct cn_core *core, const struct cn_chain *chain)
            cn_split_source(core, chain) != NULL;
 }
 
-/* The restart that has lost a copy's leftovers is an heir's, so its own chain may have had none. */
+/* The restart that has lost a copy's leftovers is an heir's, so its own chain may have had none.
+ * Leftovers count in every role, because any replica may become the head that sets them aside. */
 bool cn_may_have_lost_objects(const struct cn_core *core, const struct cn_chain *chain)
 {
-    if ((is_stale(chain) || cn_is_head(chain)) && cn_heir_to_search_for(core, chain) != NULL)
+    if (cn_heir_to_search_for(core, chain) != NULL)
         return true;
     return chain->role == CN_ROLE_NONE && chain->row.restarts_count > 0 &&
            (has_work(core, chain) || are_leftovers_needed(core, chain));

@@ -70,8 +70,9 @@ bool cm_rescue_told(struct cm_core *core, struct cm_live *live, const struct wir
         cm_replan_all(core);
     live->set_aside = beat->set_aside;
     live->set_aside_version = beat->map_version;
-    if (beat->coding_count > 0 && beat->coding->is_rescued)
-        live->rescued_version = beat->coding->map_version;
+    /* R100: only the latest report counts, because a resync can bring the node leftovers. */
+    if (beat->coding_count > 0)
+        live->rescued_version = beat->coding->is_rescued ? beat->coding->map_version : 0;
     if (!live->is_reported)
         return has_changed; /* a former leader's permission may still delete a copy (R44) */
     for (uint32_t i = 0; i < beat->chains_count; i++)

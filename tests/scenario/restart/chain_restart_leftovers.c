@@ -188,6 +188,42 @@ START_TEST(on_a_full_disk_the_lost_keys_wait)
 }
 END_TEST
 
+static bool is_rescued[WORLD_NODES + 1];
+
+static bool hear_rescued(struct world *of, uint32_t node, const struct wire_heartbeat *beat,
+                         void *context)
+{
+    (void)of;
+    (void)context;
+    if (beat->coding_count > 0)
+        is_rescued[node] = beat->coding->is_rescued;
+    return false;
+}
+
+/* R100: the tail may be the next head, and then it sets aside records whose stubs need fragments.
+ */
+START_TEST(every_replica_with_leftovers_keeps_the_fragments_of_a_restarted_child)
+{
+    lose_child();
+    join(0, "4", 3);
+    world_row_push(world, 0, "43", 0);
+    world->coding = (struct wire_coding_policy){.version = ++world->version};
+    world->on_beat = hear_rescued;
+    set_full(4, true);
+    restart_from(1, 3);
+    world_advance(world, PRUNE_US);
+    ck_assert(!is_rescued[4]);
+    ck_assert(!is_rescued[3]);
+    set_full(4, false);
+    world_advance(world, PRUNE_US);
+    ck_assert_uint_eq(count_set_aside(4, 1), keys_of("lost", 1));
+    ck_assert_uint_eq(world_rows(world, 3, CN_FAMILY_OBJECTS, 0),
+                      world_rows(world, 4, CN_FAMILY_OBJECTS, 0));
+    ck_assert(!is_rescued[4]);
+    ck_assert(is_rescued[3]);
+}
+END_TEST
+
 /* Discards the node's next copy before its head deletes the leftovers. The head waits because the
  * child's replica on node 3 goes down. */
 static void discard_at_once(uint32_t node)
@@ -660,6 +696,7 @@ int main(void)
         a_restart_without_a_position_loses_all_leftovers,
         an_interrupted_copy_is_deleted_and_made_again,
         on_a_full_disk_the_lost_keys_wait,
+        every_replica_with_leftovers_keeps_the_fragments_of_a_restarted_child,
         leftovers_whose_copy_is_discarded_are_not_set_aside_again,
         a_discard_does_not_give_up_what_a_later_restart_loses,
         a_stale_parent_sets_the_lost_keys_aside_before_its_resync,

@@ -90,6 +90,34 @@ START_TEST(a_lost_history_is_discarded_by_a_record_that_names_its_restart)
 }
 END_TEST
 
+static uint32_t node_with_leftovers;
+
+static void report_rescued(const struct world_node *node, struct wire_heartbeat *beat)
+{
+    static struct wire_coding_report report;
+    report = (struct wire_coding_report){.map_version = beat->map_version,
+                                         .is_rescued = beat->node != node_with_leftovers};
+    (void)node;
+    beat->coding = &report;
+    beat->coding_count = 1;
+}
+
+/* R100: a resync can bring a node leftovers after it has reported that it has nothing. */
+START_TEST(a_node_can_withdraw_its_report_that_it_has_nothing_to_recover)
+{
+    lose_the_chain();
+    restart_from_3();
+    world.on_beat = report_rescued;
+    node_with_leftovers = 0;
+    world_run(&world, 200000);
+    ck_assert_uint_gt(cm_rescued_version(world.core), 0);
+    node_with_leftovers = 2;
+    world_run(&world, 200000);
+    ck_assert_uint_eq(cm_rescued_version(world.core), 0);
+    world_release(&world);
+}
+END_TEST
+
 START_TEST(later_rows_a_snapshot_and_a_new_leader_keep_the_position_of_the_restart)
 {
     lose_the_chain();
@@ -441,6 +469,7 @@ SUITE_MAIN("cm_rescue", a_restart_that_cursors_cannot_show_ends_all_feeds_before
            status_says_what_to_do_with_an_unreadable_copy_that_cannot_be_discarded,
            later_rows_a_snapshot_and_a_new_leader_keep_the_position_of_the_restart,
            a_lost_history_is_discarded_by_a_record_that_names_its_restart,
+           a_node_can_withdraw_its_report_that_it_has_nothing_to_recover,
            a_restart_waits_until_the_node_has_reported_its_position,
            a_copy_that_became_incomplete_after_its_report_vouches_for_no_position,
            a_restart_waits_until_the_node_knows_that_the_replicas_are_gone,
