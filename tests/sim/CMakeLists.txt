@@ -127,6 +127,10 @@ set_tests_properties(sim_placeholder_3513500275 PROPERTIES TIMEOUT 120 LABELS si
 add_test(NAME sim_undone_3513500763 COMMAND catena-sim --seed 3513500763 --events restart-from,rollback
                                             --topic history --drains --coding)
 set_tests_properties(sim_undone_3513500763 PROPERTIES TIMEOUT 120 LABELS sim)
+# A stale parent is deleted with chunks that are set aside for its child, which has only outdated stubs of them.
+add_test(NAME sim_outdated_3612001854 COMMAND catena-sim --seed 3612001854 --events drain,restart-from
+                                              --topic retention --splits --drains --coding --donors)
+set_tests_properties(sim_outdated_3612001854 PROPERTIES TIMEOUT 120 LABELS sim)
 # Promise 11: full links cost no replica.
 add_test(NAME sim_overload COMMAND catena-sim --overload --seed 1 --worlds 12)
 set_tests_properties(sim_overload PROPERTIES TIMEOUT 300 LABELS sim COST 500)

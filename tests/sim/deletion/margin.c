@@ -232,12 +232,28 @@ static bool is_restarted_since(uint32_t chain, const struct order *order)
     return false;
 }
 
+/* R102: a child's chunks are set aside from a copy of its keys, so the parent's stale replica keeps
+ * duplicates. Where the child has only an outdated stub, its replicas cannot give them a margin. */
+static bool is_set_aside_for_child(struct survey *survey, uint32_t chain, const struct row *row)
+{
+    if (row->family != CN_FAMILY_CHUNKS || chain == bytes_get_u32(row->key.data) ||
+        !survey_has_outdated_stub(survey, chain, row))
+        return false;
+    struct kv kv = disk_of(survey, survey->node->id);
+    struct wire_copy copy = {0};
+    while (cn_set_aside_needed_next(&kv, copy.number + 1, &copy) == ERR_OK)
+        if (copy.chain == chain && has_row(survey, survey->node->id, copy.number, row))
+            return true;
+    return false;
+}
+
 enum margin margin_of_row(struct survey *survey, const struct order *order, const struct row *row)
 {
     enum margin margin = MARGIN_NOT_NEEDED;
     for (uint32_t chain = 0; orders_chain(chain) != NULL; chain++) {
         if (!orders_is_ancestor(bytes_get_u32(row->key.data), chain) ||
-            is_restarted_since(chain, order) || !is_needed(survey, chain, row))
+            is_restarted_since(chain, order) || !is_needed(survey, chain, row) ||
+            is_set_aside_for_child(survey, chain, row))
             continue;
         uint32_t holders = find_copies(survey, order, chain, row);
         if ((uint32_t)__builtin_popcount(holders) < orders_chain(chain)->replicas) {
