@@ -131,6 +131,14 @@ set_tests_properties(sim_undone_3513500763 PROPERTIES TIMEOUT 120 LABELS sim)
 add_test(NAME sim_outdated_3612001854 COMMAND catena-sim --seed 3612001854 --events drain,restart-from
                                               --topic retention --splits --drains --coding --donors)
 set_tests_properties(sim_outdated_3612001854 PROPERTIES TIMEOUT 120 LABELS sim)
+# At feature level 0, a listing meets an unreadable sector in a slice that is not its last.
+add_test(NAME sim_slices_3612002144 COMMAND catena-sim --seed 3612002144 --events restart-from,upgrade
+                                            --topic imports --drains --bad-reads)
+set_tests_properties(sim_slices_3612002144 PROPERTIES TIMEOUT 120 LABELS sim)
+# One master is rolled back to a copy from before it joined.
+add_test(NAME sim_blank_3612002517 COMMAND catena-sim --seed 3612002517 --events restart-from,rollback
+                                           --topic transactions --stops --alone --narrow --bad-reads --snapshots)
+set_tests_properties(sim_blank_3612002517 PROPERTIES TIMEOUT 120 LABELS sim)
 # Promise 11: full links cost no replica.
 add_test(NAME sim_overload COMMAND catena-sim --overload --seed 1 --worlds 12)
 set_tests_properties(sim_overload PROPERTIES TIMEOUT 300 LABELS sim COST 500)

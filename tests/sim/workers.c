@@ -35,7 +35,7 @@ static void run_task(const struct sim_process *process, struct task *task, const
     cn_work_run(task->work, kv);
     task->has_run = true;
     if (task->work->kind == CN_WORK_SCAN && process->world->founding_level < FEATURES_SUMS)
-        task->fatal_reads = fault_reads_sector_count(process) - before;
+        task->fatal_reads += fault_reads_sector_count(process) - before;
 }
 
 void workers_init(struct workers *workers, struct sim_process *process)
@@ -54,6 +54,8 @@ void workers_submit(struct workers *workers, struct cn_work *work)
 {
     struct task *task = mem_calloc(1, sizeof *task);
     task->work = work;
+    if (work->kind == CN_WORK_SCAN && work->scan.context == workers->scan)
+        task->fatal_reads = workers->fatal_reads;
     task->due_us = draw_due_us(workers->process);
     list_append(&workers->tasks, &task->link);
 }
@@ -61,12 +63,14 @@ void workers_submit(struct workers *workers, struct cn_work *work)
 struct cn_work *workers_poll(struct workers *workers, const struct kv *kv)
 {
     workers->fatal_reads = 0;
+    workers->scan = NULL;
     LIST_FOREACH (link, &workers->tasks) {
         struct task *task = CONTAINER_OF(link, struct task, link);
         if (task->due_us > workers->process->local_us)
             continue;
         if (task->has_run) {
             workers->fatal_reads = task->fatal_reads;
+            workers->scan = task->work->kind == CN_WORK_SCAN ? task->work->scan.context : NULL;
             return end_task(task);
         }
         run_task(workers->process, task, kv);

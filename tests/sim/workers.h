@@ -13,6 +13,9 @@ struct workers {
     /* Reads of an unreadable sector by the work that the last poll returned, if they may stop the
      * node. They count as reads of the step that takes the result. */
     uint64_t fatal_reads;
+    /* The scan of which that work is a slice, or NULL. Its next slice inherits those reads, because
+     * the core acts on what a scan has found only after the last one. */
+    const void *scan;
 };
 
 void workers_init(struct workers *workers, struct sim_process *process);

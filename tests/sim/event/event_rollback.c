@@ -1,8 +1,9 @@
 /* Masters start from an older copy of their disks (R152, R153).
  *
  * If all of them do, they have to say so, and an operator then restores them: from a backup, or
- * from their own state. If one of several does, the leader has to bring it up to date. No
- * acknowledged update of an object may be lost either way. */
+ * from their own state. If one of several does, the leader has to bring it up to date, unless
+ * its copy has no log: that is a lost disk (D11). No acknowledged update of an object may be lost
+ * either way. */
 #include <string.h>
 
 #include "base/buf.h"
@@ -28,6 +29,7 @@ static struct {
     struct cm_state *copied; /* the leader's state when the disks were copied; NULL: no copies */
     struct sim_process *victim;
     uint64_t goal; /* the index that the others, and then the victim, have to reach */
+    bool is_blank; /* the victim's copy is from before it first got a log */
 } rollback;
 
 static struct sim_process *master_of(struct world *world, uint32_t id)
@@ -200,6 +202,13 @@ static bool have_others_all(struct world *world, const struct raft *leader)
     return true;
 }
 
+/* Such a store has only the row with the term and the vote: no entry, and no snapshot. */
+static bool is_blank(struct kv_memory *store)
+{
+    return kv_memory_count(store, RAFT_FAMILY_LOG) == 0 &&
+           kv_memory_count(store, RAFT_FAMILY_META) <= 1;
+}
+
 static void follow_victim(struct world *world, void *subject, uint64_t number)
 {
     (void)subject;
@@ -210,6 +219,7 @@ static void follow_victim(struct world *world, void *subject, uint64_t number)
     if (leader != NULL && rollback.stage == STAGE_ONE_DOWN && have_others_all(world, leader)) {
         world_trace(world, "event: %s is rolled back", victim->name);
         disk_restore_image(disk);
+        rollback.is_blank = is_blank(disk_store(disk));
         rollback.goal = raft_last_index(leader);
         rollback.stage = STAGE_ONE_BEHIND;
         fault_release(victim);
@@ -219,6 +229,11 @@ static void follow_victim(struct world *world, void *subject, uint64_t number)
                  raft_applied_index(raft_of(victim)) >= rollback.goal))) {
         rollback.stage = STAGE_IDLE;
         return;
+    } else if (leader != NULL && rollback.stage == STAGE_ONE_BEHIND && rollback.is_blank &&
+               raft_lost_disk(leader, victim->id) && faults.masters.stage == CHORE_IDLE) {
+        world_trace(world, "operator: %s has no log, and is removed and added again", victim->name);
+        rollback.is_blank = false;
+        fault_add_master_again(victim);
     }
     world_plan(world, POLL_US, follow_victim, NULL, 0);
 }

@@ -249,6 +249,13 @@ void fault_masters(struct world *world)
     begin(world, chore, CHORE_MASTER_REMOVE, 1);
 }
 
+void fault_add_master_again(struct sim_process *master)
+{
+    PRE(faults.masters.stage == CHORE_IDLE);
+    faults.masters = (struct chore){.master = master->id, .other = master->id};
+    begin(master->world, &faults.masters, CHORE_MASTER_REMOVE, 500000);
+}
+
 /* D11: a master without its disk is out until it was removed and added again. */
 void fault_lose_master(struct world *world)
 {
@@ -262,8 +269,7 @@ void fault_lose_master(struct world *world)
     process_kill(master, true);
     sim_master_lose_disk(master);
     fault_start_later(master, 1000000);
-    *chore = (struct chore){.master = master->id, .other = master->id};
-    begin(world, chore, CHORE_MASTER_REMOVE, 500000);
+    fault_add_master_again(master);
 }
 
 static void ignored(void *context, const struct cl_effect *done)

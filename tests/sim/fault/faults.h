@@ -105,6 +105,9 @@ void fault_drains_begin(struct world *world);
 void fault_transfer(struct world *world);
 void fault_masters(struct world *world);
 void fault_lose_master(struct world *world);
+/* The operator removes the master and adds it again. No other change of masters may be under way.
+ */
+void fault_add_master_again(struct sim_process *master);
 void fault_roles(struct world *world);
 void fault_chores_end(struct world *world);
 
