@@ -150,3 +150,21 @@ struct cn_chain *cn_heir_to_search_for(const struct cn_core *core, const struct 
         heir = cn_heir_next(core, copy, heir->id + 1);
     return heir;
 }
+
+/* A map that is older than an heir's configuration may lack a coding policy (R102). */
+bool cn_heirs_are_searched(const struct cn_core *core, const struct cn_chain *copy)
+{
+    for (const struct cn_chain *heir = copy; (heir = cn_heir_next(core, copy, heir->id + 1));)
+        if (core->map_version < heir->row.version)
+            return false;
+    return cn_heir_to_search_for(core, copy) == NULL;
+}
+
+void cn_heirs_note_searched(const struct cn_core *core, struct cn_chain *copy)
+{
+    struct cn_leftovers *done = CN_LEFTOVERS(copy);
+    uint64_t restarts = cn_heirs_restarts(core, copy);
+    if (done->restarts != restarts)
+        *done = (struct cn_leftovers){.restarts = restarts};
+    done->next_heir = core->chain_count;
+}

@@ -34,5 +34,10 @@ struct wire_restart cn_heir_restart(const struct cn_core *core, const struct cn_
 uint64_t cn_heirs_restarts(const struct cn_core *core, const struct cn_chain *copy);
 /* The next restarted heir whose lost keys the copy has not been searched for; NULL: none. */
 struct cn_chain *cn_heir_to_search_for(const struct cn_core *core, const struct cn_chain *copy);
+/* Once a copy is flagged as incomplete, it may look as if it had missed a restart in which it took
+ * part. Whoever flags it for a deletion or a resync asks the first function before, and passes a
+ * true answer on with the second. That holds until an heir is restarted or the resync begins. */
+bool cn_heirs_are_searched(const struct cn_core *core, const struct cn_chain *copy);
+void cn_heirs_note_searched(const struct cn_core *core, struct cn_chain *copy);
 
 #endif

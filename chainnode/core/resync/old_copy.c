@@ -5,6 +5,7 @@
 #include "chainnode/core/format/rows_sum.h"
 #include "chainnode/core/integrity/counts.h"
 #include "chainnode/core/integrity/sync_rows.h"
+#include "chainnode/core/replica/heirs.h"
 #include "chainnode/core/replica/lineage.h"
 #include "chainnode/core/replica/orders.h"
 #include "chainnode/core/resync/structs.h"
@@ -89,6 +90,8 @@ uint64_t cn_old_copy_due_us(const struct cn_core *core)
  * a crash. Its pending rows go at once. */
 static void mark(struct cn_core *core, struct cn_chain *chain)
 {
+    if (cn_heirs_are_searched(core, chain))
+        cn_heirs_note_searched(core, chain);
     CN_OLD_COPY(core)->is_marked = true;
     CN_COPIED_FROM(chain) = 0;
     if (PLANTED(R44_NOT_FLAGGED))

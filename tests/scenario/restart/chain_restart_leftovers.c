@@ -426,6 +426,56 @@ START_TEST(a_restart_from_before_the_split_loses_no_leftovers)
 }
 END_TEST
 
+/* Node 4 takes part in a restart, applies nothing after it, and misses the split. */
+static void miss_split_after_restart(void)
+{
+    join(0, "1", 4);
+    reconfigure("14");
+    world_advance(world, SETTLE_US);
+    struct world_row *row = &world->rows[0];
+    row->restarts[row->restarts_count++] = (struct wire_restart){.epoch = row->epoch + 1};
+    reconfigure("14");
+    world_advance(world, SETTLE_US);
+    world_crash(world, 4, SIZE_MAX);
+    reconfigure("1");
+    ck_assert(world_split_now(world));
+    world_restart(world, 3);
+    join(1, "1", 2);
+    world_row_push(world, 1, "12", 0);
+    join(1, "12", 3);
+    world_row_push(world, 1, "123", 0);
+    start_again(4);
+    ck_assert_uint_lt(world_view(world, 4, 0).applied.epoch, row->restarts[0].epoch);
+    ck_assert_uint_eq(count_set_aside(4, 1), 0);
+}
+
+/* R100: the node has reported that it has nothing to set aside, so fragments may be gone. */
+START_TEST(the_deletion_of_a_replica_does_not_make_it_miss_a_restart)
+{
+    miss_split_after_restart();
+    world->gives_up_old = true;
+    world_advance(world, PRUNE_US);
+    ck_assert_uint_eq(world_rows(world, 4, CN_FAMILY_OBJECTS, 0), 0);
+    ck_assert_uint_eq(count_set_aside(4, 1), 0);
+}
+END_TEST
+
+START_TEST(a_resync_that_does_not_begin_does_not_make_a_replica_miss_a_restart)
+{
+    miss_split_after_restart();
+    world_crash(world, 1, SIZE_MAX);
+    world_row_push(world, 0, "1", 4);
+    world_advance(world, SETTLE_US);
+    world_row_push(world, 0, "1", 0);
+    world_advance(world, PRUNE_US);
+    ck_assert(world_view(world, 4, 0).is_syncing);
+    ck_assert_uint_eq(count_set_aside(4, 1), 0);
+    restart_from(1, 2);
+    world_advance(world, PRUNE_US);
+    ck_assert_uint_gt(count_set_aside(4, 1), 0);
+}
+END_TEST
+
 /* Chain 0 still has the keys of all the other chains, whose only replicas are on node 2. */
 static void lose_heirs(uint32_t splits)
 {
@@ -709,6 +759,8 @@ int main(void)
         a_stale_parent_that_was_restarted_first_waits_for_the_child,
         a_node_with_both_halves_sets_each_key_aside_once,
         a_restart_from_before_the_split_loses_no_leftovers,
+        the_deletion_of_a_replica_does_not_make_it_miss_a_restart,
+        a_resync_that_does_not_begin_does_not_make_a_replica_miss_a_restart,
         the_keys_of_a_grandchild_are_kept_and_set_aside_too,
         the_head_does_not_rest_between_its_heirs,
         a_new_head_deletes_the_leftovers_that_its_catch_up_has_brought,
