@@ -139,6 +139,12 @@ set_tests_properties(sim_slices_3612002144 PROPERTIES TIMEOUT 120 LABELS sim)
 add_test(NAME sim_blank_3612002517 COMMAND catena-sim --seed 3612002517 --events restart-from,rollback
                                            --topic transactions --stops --alone --narrow --bad-reads --snapshots)
 set_tests_properties(sim_blank_3612002517 PROPERTIES TIMEOUT 120 LABELS sim)
+# In 3612005790 a wiped disk had the only record of a lost object, whose chunks the chain has as an open upload.
+foreach(seed 3612005790)
+  add_test(NAME sim_lost_${seed} COMMAND catena-sim --seed ${seed} --events drain,restart-from --topic history
+                                         --splits --versions)
+  set_tests_properties(sim_lost_${seed} PROPERTIES TIMEOUT 120 LABELS sim)
+endforeach()
 # Promise 11: full links cost no replica.
 add_test(NAME sim_overload COMMAND catena-sim --overload --seed 1 --worlds 12)
 set_tests_properties(sim_overload PROPERTIES TIMEOUT 300 LABELS sim COST 500)

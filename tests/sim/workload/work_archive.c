@@ -7,8 +7,11 @@
 
 #include "base/buf.h"
 #include "base/bytes.h"
+#include "base/contract.h"
 #include "base/hash.h"
 #include "chainnode/core/cn_core.h"
+#include "chainnode/core/format/rows_codec.h"
+#include "chainnode/core/state/rows_log.h"
 #include "tests/sim/coding/coding.h"
 #include "tests/sim/deletion/orders.h"
 #include "tests/sim/event/events.h"
@@ -196,6 +199,44 @@ static bool is_on_disks(const struct object *object)
     return is_kept;
 }
 
+static bool is_record_of(const struct object *object, unsigned family, const struct kv_scan *row)
+{
+    struct cn_object_row record;
+    struct cn_pending_row entry;
+    if (family == CN_FAMILY_OBJECTS)
+        return !cn_object_row_decode(row->value, &record) ||
+               id128_equal(record.upload, upload_of(object));
+    return !cn_pending_row_decode(row->key, row->value, &entry) ||
+           (entry.update.kind == WIRE_ENTRY_PUT &&
+            slice_equal(entry.update.key, slice_of_text(object->key)));
+}
+
+/* Also true if corruption may hide the record or its log entry. */
+static bool has_record(struct sim_process *node, const struct object *object)
+{
+    static const unsigned families[] = {CN_FAMILY_OBJECTS, CN_FAMILY_PENDING};
+    struct kv store = kv_memory_interface(disk_store(sim_node_disk(node)));
+    bool is_found = false;
+    for (size_t i = 0; i < ARRAY_COUNT(families) && !is_found; i++) {
+        struct kv_scan rows =
+            kv_scan_begin(&store, families[i], slice_of(NULL, 0), slice_of(NULL, 0));
+        while (!is_found && kv_scan_next(&rows))
+            is_found = is_record_of(object, families[i], &rows);
+        is_found = kv_scan_end(&rows) != ERR_OK || is_found;
+    }
+    return is_found;
+}
+
+/* A replica that has missed the put may have all the chunks, but only as an open upload, which
+ * expires. */
+static bool is_only_staged(const struct object *object)
+{
+    bool is_staged = object->chunks > 0;
+    for (uint32_t id = 1; id <= archive.world->options.nodes && is_staged; id++)
+        is_staged = !has_record(process_find(archive.world, SIM_NODE, id), object);
+    return is_staged;
+}
+
 static void expect_set_aside(struct object *object)
 {
     uint32_t cursor = 0;
@@ -213,7 +254,7 @@ void archive_note_disk_loss(void)
     for (uint32_t i = 0; i < archive.count; i++) {
         struct object *object = &archive.objects[i];
         if (object->is_acknowledged && restarted_since(place_of_object(object), object->made_us))
-            object->is_erased |= !is_on_disks(object);
+            object->is_erased |= !is_on_disks(object) || is_only_staged(object);
     }
 }
 
