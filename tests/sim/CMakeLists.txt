@@ -140,7 +140,8 @@ add_test(NAME sim_blank_3612002517 COMMAND catena-sim --seed 3612002517 --events
                                            --topic transactions --stops --alone --narrow --bad-reads --snapshots)
 set_tests_properties(sim_blank_3612002517 PROPERTIES TIMEOUT 120 LABELS sim)
 # In 3612005790 a wiped disk had the only record of a lost object, whose chunks the chain has as an open upload.
-foreach(seed 3612005790)
+# In 3612002368 a prepared child is copied again after its deletion was ordered, and has a row that its parent deleted.
+foreach(seed 3612005790 3612002368)
   add_test(NAME sim_lost_${seed} COMMAND catena-sim --seed ${seed} --events drain,restart-from --topic history
                                          --splits --versions)
   set_tests_properties(sim_lost_${seed} PROPERTIES TIMEOUT 120 LABELS sim)

@@ -7,6 +7,7 @@
 #include "chainnode/core/format/rows_codec.h"
 #include "chainnode/core/format/rows_version.h"
 #include "chainnode/core/format/set_aside_stored.h"
+#include "chainnode/core/replica/lineage.h"
 #include "chainnode/core/replica/set_aside_table.h"
 #include "chainnode/core/types/spaces.h"
 #include "tests/sim/check/restarts.h"
@@ -342,13 +343,17 @@ static bool is_unused_child(const struct trial *trial, uint32_t chain)
     return false;
 }
 
+static bool has_no_position(const struct kv *kv, uint32_t chain)
+{
+    struct cn_state_row state;
+    return read_state(kv, chain, &state) && state.is_syncing && origin_is_none(state.committed);
+}
+
 /* R62: before a node copies out a child's keys, it deletes what an interrupted copy or split has
  * left. Until the end that replica has no position. A placeholder (R59) has no bytes to compare. */
 static bool is_copied_again(const struct trial *trial, uint32_t chain, const struct row *row)
 {
-    struct cn_state_row state;
-    if (!read_state(&trial->before, chain, &state) || !state.is_syncing ||
-        !origin_is_none(state.committed))
+    if (!has_no_position(&trial->before, chain))
         return false;
     bool is_placeholder =
         row->family == CN_FAMILY_CHUNKS && slice_equal(row->value, cn_chunk_placeholder());
@@ -366,6 +371,28 @@ static bool is_copied_again(const struct trial *trial, uint32_t chain, const str
     }
     buf_unref(key);
     return is_in_source;
+}
+
+/* A prepared child may be behind its parent's stale replica. If that one is complete and from
+ * before the split, its log has deleted the rows that it lacks. */
+static bool is_deleted_in_source(const struct trial *trial, uint32_t chain, const struct row *row)
+{
+    if (!has_no_position(&trial->before, chain) || !is_unused_child(trial, chain))
+        return false;
+    bool is_deleted = false;
+    struct buf *key = buf_copy(row->key);
+    for (uint32_t older = 0; older < chain && !is_deleted; older++) {
+        struct cn_state_row state;
+        struct cn_lineage lineage;
+        bytes_put_u32(key->data, older);
+        (void)cn_lineage_read(&trial->after, older, &lineage);
+        is_deleted = lineage.is_known && orders_ancestor(chain, lineage.splits) == older &&
+                     !has_role(trial->node, older) && read_state(&trial->after, older, &state) &&
+                     state.is_complete && !state.is_syncing &&
+                     !has_key(&trial->after, row->family, buf_slice(key));
+    }
+    buf_unref(key);
+    return is_deleted;
 }
 
 static void judge_leftover(const struct trial *trial, uint32_t chain, const struct row *row)
@@ -403,7 +430,7 @@ static void judge_stale_row(struct trial *trial, const struct row *row)
     if (is_again && order_is_implied(order) && is_unused_child(trial, chain))
         return;
     all.counts.judged[DELETION_STALE_REPLICA]++;
-    if (!is_again)
+    if (!is_again && !is_deleted_in_source(trial, chain, row))
         expect_no_lost_history(trial->node, chain, order->proposed_us);
     note_margin(trial, row, margin_of_row(&trial->survey, order, row));
 }

@@ -259,6 +259,11 @@ bool orders_is_ancestor(uint32_t older, uint32_t heir)
     return older == heir;
 }
 
+uint32_t orders_ancestor(uint32_t heir, uint32_t splits)
+{
+    return pl_split_ancestor(all.founded, heir, splits);
+}
+
 uint32_t orders_chain_of_stripe(const struct wire_stripe *stripe)
 {
     return pl_hashed_chain(stripe->owner, all.founded, all.chain_count);

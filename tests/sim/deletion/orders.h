@@ -28,6 +28,8 @@ const struct plan_row *orders_chain(uint32_t chain);
 uint32_t orders_features(void);
 /* Whether `older` has, or had before a split, the keys of `heir`. */
 bool orders_is_ancestor(uint32_t older, uint32_t heir);
+/* The chain that had the keys of `heir` after that many splits. */
+uint32_t orders_ancestor(uint32_t heir, uint32_t splits);
 
 uint32_t orders_chain_of_stripe(const struct wire_stripe *stripe);
 /* Whether a record of this bucket and key belongs to the chain now. */
