@@ -11,29 +11,12 @@
 #include "client/core/state/backoff.h"
 #include "client/core/state/effects.h"
 
-static bool admin_changes_nothing(uint32_t admin_op)
-{
-    return admin_op == WIRE_ADMIN_STATUS || admin_op == WIRE_ADMIN_BUCKET_GET ||
-           admin_op == WIRE_ADMIN_BUCKET_LIST || admin_op == WIRE_ADMIN_SESSION_OPEN ||
-           admin_op == WIRE_ADMIN_KEY_LIST || admin_op == WIRE_ADMIN_BUCKET_CONFIG_GET ||
-           admin_op == WIRE_ADMIN_QUOTA_LIST || admin_op == WIRE_ADMIN_CERTIFICATE_LIST ||
-           admin_op == WIRE_ADMIN_BACKUP || admin_op == WIRE_ADMIN_SNAPSHOT_LIST ||
-           admin_op == WIRE_ADMIN_BUCKET_CODING_GET || admin_op == WIRE_ADMIN_BUCKET_CODING_LIST ||
-           admin_op == WIRE_ADMIN_KEY_CHANGES || admin_op == WIRE_ADMIN_BUCKET_CHANGES;
-}
-
 /* May it have happened although we do not know? */
 static bool may_have_happened(const struct op *op)
 {
     if (op_has_members(op))
         return group_is_in_doubt(op->group);
-    if (op->unsettled == 0)
-        return false;
-    if (op->in.kind == CL_OP_ADMIN)
-        return !admin_changes_nothing(op->in.admin_op);
-    if (op->in.kind == CL_OP_BUCKET_DELETE)
-        return op->phase == PHASE_FINISH;
-    return op_has_session(op) || op->in.kind == CL_OP_BUCKET_CREATE;
+    return op->unsettled > 0 && (op_has_session(op) || op_changes_masters(op));
 }
 
 /* Nothing was ever sent, or the replicas that can be reached do not have the chunk. */

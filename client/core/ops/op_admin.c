@@ -71,7 +71,7 @@ static void bucket_created(struct cl_core *core, struct op *op,
     bucket_put(core, op->in.bucket, reply->value, reply->version);
 }
 
-/* The masters refuse such a request in the same way for every copy, and in a complete sentence. */
+/* The masters refuse such a request in a complete sentence. */
 static bool is_explained_refusal(const struct op *op, enum err err)
 {
     uint32_t admin_op = admin_op_of(op);
@@ -88,16 +88,21 @@ static bool is_explained_refusal(const struct op *op, enum err err)
             err == ERR_TOO_LARGE || err == ERR_PROTECTED || err == ERR_CONDITION);
 }
 
+/* The masters keep this outcome by the nonce, so it holds for every copy. */
+static bool is_called_off(const struct op *op, enum err err)
+{
+    return op->in.admin_op == WIRE_ADMIN_SNAPSHOT_CREATE && err == ERR_CONDITION;
+}
+
 static void end_explained(struct cl_core *core, struct op *op, enum err err, struct slice words)
 {
-    bool is_called_off = op->in.admin_op == WIRE_ADMIN_SNAPSHOT_CREATE && err == ERR_CONDITION;
     struct text text;
     text_init(&text);
     text_append_escaped(&text, words);
     op_note_reason(op, err, "%s", text_cstr(&text));
     text_release(&text);
     op->is_explained = true;
-    op_fail(core, op, is_called_off ? ERR_TIMEOUT : err);
+    op_fail(core, op, is_called_off(op, err) ? ERR_TIMEOUT : err);
 }
 
 void admin_receive(struct cl_core *core, struct request *request,
@@ -122,7 +127,8 @@ void admin_receive(struct cl_core *core, struct request *request,
     if (op->in.kind == CL_OP_BUCKET_DELETE && op->phase == PHASE_FINISH && err == ERR_NO_BUCKET &&
         op->unsettled > 1)
         err = ERR_OK; /* an earlier copy finished it */
-    if (is_explained_refusal(op, err)) {
+    if (is_explained_refusal(op, err) &&
+        (is_called_off(op, err) || !retry_is_in_doubt(op, request))) {
         end_explained(core, op, err, reply->text);
         return;
     }

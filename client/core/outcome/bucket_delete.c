@@ -13,6 +13,7 @@ static void begin_phase(struct cl_core *core, struct op *op, enum op_phase phase
     scan_release(op);
     op->phase = phase;
     op->nonce = prng_next(&core->prng);
+    op->has_lost_copy = false;
     op->unsettled = 0;
     op->failures = 0;
     op_wake(core, op);

@@ -350,8 +350,8 @@ static const char *headline(const struct op *op, enum err err)
     if (is_refused_for_now(op, err))
         return "this cannot be done now";
     /* A follower's NOT_LEADER leaves a doubt, because a deposed leader answers the same. */
-    if (err == ERR_OUTCOME_UNKNOWN && op_asks_leader(op) && op->last_err == ERR_NOT_READY &&
-        op->has_words)
+    if (err == ERR_OUTCOME_UNKNOWN && op_asks_leader(op) &&
+        (op->is_refused || (op->last_err == ERR_NOT_READY && op->has_words)))
         return "the masters refuse this; only an earlier attempt can have taken effect";
     return err_text(err);
 }

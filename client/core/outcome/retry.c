@@ -95,12 +95,26 @@ static enum verdict judge(const struct op *op, enum err err, bool has_newer_row)
     }
 }
 
+/* `unsettled` would be too coarse for the masters: it counts every NOT_LEADER of a follower. A
+ * copy with that answer was never proposed, or is settled once a new leader serves. */
+bool retry_is_in_doubt(const struct op *op, const struct request *refused)
+{
+    if (!op_changes_masters(op))
+        return op_has_session(op) && op->unsettled > 0;
+    LIST_FOREACH (node, &op->requests) {
+        if (CONTAINER_OF(node, struct request, by_op) != refused)
+            return true;
+    }
+    return op->has_lost_copy;
+}
+
 static void end_refused(struct cl_core *core, struct op *op, enum err err)
 {
     if (op->in.kind == CL_OP_CHANGES && err == ERR_NO_BUCKET)
         err = ERR_HISTORY_GONE;
+    op->is_refused = true;
     /* An earlier copy may have been admitted all the same. */
-    op_fail(core, op, op_has_session(op) && op->unsettled > 0 ? ERR_OUTCOME_UNKNOWN : err);
+    op_fail(core, op, retry_is_in_doubt(op, NULL) ? ERR_OUTCOME_UNKNOWN : err);
 }
 
 /* A node does not know the bucket. The leader knows better: the bucket may be gone, or be another
@@ -241,6 +255,8 @@ void retry_refused(struct cl_core *core, struct request *request, enum err err, 
     note_refusal(core, request, err, text);
     if (retry_is_surely_refused(err) && op->unsettled > 0)
         op->unsettled--;
+    if (err == ERR_OUTCOME_UNKNOWN)
+        op->has_lost_copy = true;
     request_free(core, request);
     enum err absence = op->in.kind == CL_OP_PARTS_LIST ? ERR_UPLOAD_GONE : ERR_NO_KEY;
     if (op_is_read(op) && err == absence) {
@@ -290,6 +306,8 @@ void retry_lost(struct cl_core *core, struct request *request, enum err err)
     request_free(core, request);
     if (PLANTED(R11_LOST_COPY_REFUSED))
         op->unsettled--;
+    else
+        op->has_lost_copy = true;
     if (op_asks_list(op))
         scan_reopen(op, part);
     else if (!was_newest)

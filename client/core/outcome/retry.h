@@ -13,6 +13,9 @@ enum {
  * refusal brought a newer chain configuration. */
 void retry_refused(struct cl_core *core, struct request *request, enum err err, struct slice text,
                    bool has_newer_row);
+/* May another copy take effect although one was refused? refused: that one, or NULL if it is freed.
+ */
+bool retry_is_in_doubt(const struct op *op, const struct request *refused);
 /* The request's connection has closed. Frees the request. */
 void retry_lost(struct cl_core *core, struct request *request, enum err err);
 

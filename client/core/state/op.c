@@ -8,6 +8,26 @@ uint64_t op_map_version(const struct cl_core *core, const struct op *op)
     return op->bucket_version > core->map.version ? op->bucket_version : core->map.version;
 }
 
+static bool admin_changes_nothing(uint32_t admin_op)
+{
+    return admin_op == WIRE_ADMIN_STATUS || admin_op == WIRE_ADMIN_BUCKET_GET ||
+           admin_op == WIRE_ADMIN_BUCKET_LIST || admin_op == WIRE_ADMIN_SESSION_OPEN ||
+           admin_op == WIRE_ADMIN_KEY_LIST || admin_op == WIRE_ADMIN_BUCKET_CONFIG_GET ||
+           admin_op == WIRE_ADMIN_QUOTA_LIST || admin_op == WIRE_ADMIN_CERTIFICATE_LIST ||
+           admin_op == WIRE_ADMIN_BACKUP || admin_op == WIRE_ADMIN_SNAPSHOT_LIST ||
+           admin_op == WIRE_ADMIN_BUCKET_CODING_GET || admin_op == WIRE_ADMIN_BUCKET_CODING_LIST ||
+           admin_op == WIRE_ADMIN_KEY_CHANGES || admin_op == WIRE_ADMIN_BUCKET_CHANGES;
+}
+
+bool op_changes_masters(const struct op *op)
+{
+    if (op->in.kind == CL_OP_ADMIN)
+        return !admin_changes_nothing(op->in.admin_op);
+    if (op->in.kind == CL_OP_BUCKET_DELETE)
+        return op->phase == PHASE_FINISH;
+    return op->in.kind == CL_OP_BUCKET_CREATE;
+}
+
 bool op_names_multi(const struct op *op)
 {
     return !id128_is_none(op->in.multi);

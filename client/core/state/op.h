@@ -95,6 +95,7 @@ struct op {
     uint64_t bucket_version;
     uint64_t snapshot_id; /* what in.bucket names besides the bucket; 0: no snapshot */
     uint64_t nonce;
+    bool has_lost_copy; /* a copy with this nonce lost its connection, or its leader lost office */
     struct lane *lane;
     struct list_node lane_node;
     uint64_t seq; /* 0 = none */
@@ -116,6 +117,7 @@ struct op {
     enum err verdict; /* BUCKET_DELETE: what to report after REVERT; FENCE: the first failure; PUT:
                          that of a chunk which it followed */
     enum err last_err;
+    bool is_refused;   /* last_reason is the refusal that has ended it */
     bool has_words;    /* last_reason quotes more than the error's own sentence */
     bool is_explained; /* last_reason is the whole explanation of the failure */
     char last_reason[CL_REASON_BYTES];
@@ -182,6 +184,8 @@ static inline bool op_waits_for_server(const struct op *op)
     return op->state == OP_WAIT_PEER || op->state == OP_WAIT_BUCKET || op->state == OP_WAIT_SESSION;
 }
 
+/* Its request to the leader makes a lasting change. */
+bool op_changes_masters(const struct op *op);
 /* Parts, completing, and what drops or lists an upload: UPLOAD_GONE is about that one. */
 bool op_names_multi(const struct op *op);
 /* The oldest map with which a server knows the bucket as this operation does. */

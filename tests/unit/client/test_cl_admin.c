@@ -81,6 +81,58 @@ START_TEST(a_refusal_by_the_leader_is_reported_with_its_text)
 }
 END_TEST
 
+enum first_copy { FIRST_REDIRECTED, FIRST_LOST, FIRST_UNANSWERED, FIRST_IN_OLD_LOG };
+
+/* The leader refuses the second copy of a request with `refusal`. */
+static void expect_after_refusal(struct cl_submit submit, enum first_copy fate, enum err refusal,
+                                 enum err expected)
+{
+    struct bench *b = bench_new();
+    submit.op = 1;
+    bench_submit(b, submit);
+    struct bench_sent *first = expect_sent(b, WIRE_ADMIN);
+    if (fate == FIRST_REDIRECTED)
+        refuse_with_leader(b, first, first->peer == bench_master(0) ? "10.0.0.2:1" : "10.0.0.1:1");
+    else if (fate == FIRST_LOST)
+        bench_down(b, first->peer);
+    else if (fate == FIRST_IN_OLD_LOG)
+        answer_admin(b, first, ERR_OUTCOME_UNKNOWN, 0, 0);
+    bench_advance(b, fate == FIRST_UNANSWERED ? 1500000 : 300000);
+    struct bench_sent *second = expect_sent(b, WIRE_ADMIN);
+    struct wire_message message = {.type = WIRE_ADMIN_REPLY};
+    message.u.admin_reply = (struct wire_admin_reply){.request = second->message.u.admin.request,
+                                                      .err = refusal,
+                                                      .text = slice_of_text("the reason")};
+    bench_receive(b, second->peer, &message);
+    const char *text = expect_done(b, 1, expected)->text;
+    ck_assert_msg(strstr(text, "the reason") != NULL, "%s", text);
+    if (expected == ERR_OUTCOME_UNKNOWN)
+        ck_assert_msg(strstr(text, "earlier attempt") != NULL, "%s", text);
+    bench_free(b);
+}
+
+START_TEST(a_refusal_is_not_definite_while_another_copy_may_take_effect)
+{
+    static const struct {
+        struct cl_submit submit;
+        enum err refusal;
+    } changes[] = {
+        {{.kind = CL_OP_ADMIN, .admin_op = WIRE_ADMIN_CHAINS_SPLIT}, ERR_UNSUPPORTED},
+        {{.kind = CL_OP_ADMIN, .admin_op = WIRE_ADMIN_CHAINS_SPLIT}, ERR_CONDITION},
+        {{.kind = CL_OP_ADMIN, .admin_op = WIRE_ADMIN_SNAPSHOT_DELETE}, ERR_PROTECTED},
+        {{.kind = CL_OP_BUCKET_CREATE}, ERR_BUCKET_EXISTS},
+    };
+    const struct cl_submit read = {.kind = CL_OP_ADMIN, .admin_op = WIRE_ADMIN_SNAPSHOT_LIST};
+    for (enum first_copy fate = FIRST_REDIRECTED; fate <= FIRST_IN_OLD_LOG; fate++) {
+        for (size_t i = 0; i < ARRAY_COUNT(changes); i++)
+            expect_after_refusal(changes[i].submit, fate, changes[i].refusal,
+                                 fate == FIRST_REDIRECTED ? changes[i].refusal
+                                                          : ERR_OUTCOME_UNKNOWN);
+        expect_after_refusal(read, fate, ERR_NO_BUCKET, ERR_NO_BUCKET);
+    }
+}
+END_TEST
+
 START_TEST(what_has_to_happen_first_is_waited_for_and_named)
 {
     struct bench *b = bench_new();
@@ -496,6 +548,7 @@ int main(void)
         a_leader_at_an_unknown_address_is_dialed,
         without_a_leader_the_masters_are_asked_in_turn,
         a_refusal_by_the_leader_is_reported_with_its_text,
+        a_refusal_is_not_definite_while_another_copy_may_take_effect,
         what_has_to_happen_first_is_waited_for_and_named,
         calls_to_the_masters_get_no_advice_about_objects,
         an_unknown_bucket_is_asked_once_of_the_leader,
