@@ -10,6 +10,7 @@
 
 #include "base/buf.h"
 #include "base/contract.h"
+#include "wire/admin.h"
 #include "wire/schema.h"
 
 enum {
@@ -306,12 +307,15 @@ static void record(struct world *world, const struct conn *conn, const struct wi
 
 /* A byte stream delivers each copy of an update at most once; further copies are the client's, on
  * this connection or another, and it counts them: what it calls refused must not come again
- * (cl_core.h). All other messages may come twice. */
+ * (cl_core.h). The same holds for an order to split, whose effect is counted (fault_splits.c). All
+ * other messages may come twice. */
 static bool may_repeat(const struct sim_process *from, const struct wire_message *message)
 {
-    bool is_update = message->type == WIRE_PUT || message->type == WIRE_DELETE ||
-                     (message->type == WIRE_TXN && message->u.txn.session != 0) ||
-                     (message->type == WIRE_LOCK && message->u.lock.session != 0);
+    bool is_update =
+        message->type == WIRE_PUT || message->type == WIRE_DELETE ||
+        (message->type == WIRE_TXN && message->u.txn.session != 0) ||
+        (message->type == WIRE_LOCK && message->u.lock.session != 0) ||
+        (message->type == WIRE_ADMIN && message->u.admin.op == WIRE_ADMIN_CHAINS_SPLIT);
     return from->kind != SIM_CLIENT || !is_update;
 }
 

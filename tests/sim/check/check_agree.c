@@ -15,6 +15,7 @@
 #include "tests/sim/check/restarts.h"
 #include "tests/sim/deletion/orders.h"
 #include "tests/sim/event/events.h"
+#include "tests/sim/fault/faults.h"
 #include "tests/sim/sim.h"
 
 struct agreed {
@@ -168,6 +169,7 @@ void agreement_master(struct sim_process *process)
     struct world *world = process->world;
     const struct server *server = sim_master_server(process);
     const struct cm_state *state = cm_core_state(server_core(server));
+    fault_split_check(world, state);
     INVARIANT(state->chain_count <= SIM_CHAINS_MAX); /* the size of the checks' tables */
     note_time(world, state->time_ms, &world->committed_ms);
     note_time(world, cm_core_running_ms(server_core(server)), &world->running_ms);

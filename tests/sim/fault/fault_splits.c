@@ -21,6 +21,14 @@ void fault_split_note_answer(enum err err)
         orders--;
 }
 
+void fault_split_check(struct world *world, const struct cm_state *state)
+{
+    uint32_t chains = state->chains_wanted != 0 ? state->chains_wanted : state->chain_count;
+    if (chains > world->options.chains << orders)
+        world_fail(world, "%u chains become %u, but only %u orders to split were not refused",
+                   world->options.chains, chains, orders);
+}
+
 static void answered(void *context, const struct cl_effect *done)
 {
     struct world *world = context;

@@ -131,6 +131,8 @@ bool fault_split_has_room(struct world *world);
 /* Call these for every order to split, and for its answer. */
 void fault_split_note_order(void);
 void fault_split_note_answer(enum err err);
+/* Fails the world if the chains have doubled more often than ordered. */
+void fault_split_check(struct world *world, const struct cm_state *state);
 void fault_splits_begin(struct world *world);
 
 /* fault_readers.c */
