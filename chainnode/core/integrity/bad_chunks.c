@@ -1,6 +1,8 @@
 #include "chainnode/core/integrity/bad_chunks.h"
 
 #include "base/features.h"
+#include "chainnode/core/chunks/attempts.h"
+#include "chainnode/core/chunks/chunk_form.h"
 #include "chainnode/core/chunks/release.h"
 #include "chainnode/core/format/rows_codec.h"
 #include "chainnode/core/integrity/verify.h"
@@ -204,10 +206,31 @@ void cn_bad_chunks_free(struct cn_core *core)
 
 /* ---- what readers find ---- */
 
+bool cn_bad_awaits_stub(const struct cn_core *core, const struct cn_chain *chain, struct slice key)
+{
+    struct cn_chunk_name name;
+    struct wire_stub decoded;
+    if (chain == NULL || !cn_is_serving(chain) || !cn_chunk_name_of(key, &name) ||
+        cn_bad_find(chain, name.upload, name.index) == NULL ||
+        cn_chunk_form_of(&core->kv, name, &decoded) != CN_CHUNK_BYTES)
+        return false;
+    struct buf *stub = cn_current_stub(&core->kv, name, &decoded);
+    bool is_due = stub != NULL && !cn_is_restarted_since(chain, decoded.stripe.attempt);
+    buf_unref(stub);
+    return is_due;
+}
+
+static struct cn_chain *chain_of(const struct cn_core *core, struct slice key)
+{
+    struct cn_chunk_name name;
+    return cn_chunk_name_of(key, &name) ? cn_chain_get(core, name.chain) : NULL;
+}
+
 bool cn_bad_scan_next(struct cn_core *core, struct kv_scan *scan)
 {
     bool is_read = kv_scan_next(scan);
-    if (!cn_repair_is_on(core) || (is_read && cn_chunk_is_intact(scan->value)))
+    if (!cn_repair_is_on(core) || (is_read && cn_chunk_is_intact(scan->value) &&
+                                   !cn_bad_awaits_stub(core, chain_of(core, scan->key), scan->key)))
         return is_read;
     if (!is_read &&
         (scan->err != ERR_OK || !kv_iterator_pass_damaged(scan->kv, scan->iterator, &scan->key)))

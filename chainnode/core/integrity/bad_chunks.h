@@ -29,6 +29,9 @@ void cn_bad_remove(struct cn_core *core, struct cn_chain *chain, struct cn_bad_c
 /* A resync replaces the chain's records, and deletes chunks that are absent here without a trace.
  * So all that was found out about the entries is void. */
 void cn_bad_chunks_reset(struct cn_core *core, struct cn_chain *chain);
+/* Whether the chunk is listed, and its repair will put a stub in place of its bytes (R101). A copy
+ * of such bytes would not be listed, and would stay, so those who copy use a placeholder. */
+bool cn_bad_awaits_stub(const struct cn_core *core, const struct cn_chain *chain, struct slice key);
 /* As kv_scan_next, for those who copy chunks. From the level of repair in place on, a corrupt chunk
  * does not end the scan: it is listed, and appears as a placeholder. */
 bool cn_bad_scan_next(struct cn_core *core, struct kv_scan *scan);

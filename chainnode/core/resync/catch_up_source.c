@@ -141,8 +141,9 @@ static bool add_chunk(struct cn_core *core, struct cn_chain *chain, struct slice
         (void)cn_bad_add(core, chain, name.upload, name.index);
     else if (err != ERR_OK)
         return err == ERR_NOT_FOUND;
+    bool is_right = err == ERR_OK && !cn_bad_awaits_stub(core, chain, key);
     add_item(chain->source.catch_up, WIRE_SYNC_PUT, CN_FAMILY_CHUNKS, key,
-             err == ERR_OK ? buf_slice(record) : cn_chunk_placeholder());
+             is_right ? buf_slice(record) : cn_chunk_placeholder());
     buf_unref(record);
     return true;
 }

@@ -224,6 +224,9 @@ static enum err add_corrupt(struct packer *packer)
 static enum err add_record(struct packer *packer)
 {
     const struct kv_scan *scan = &packer->scan;
+    if (packer->family == CN_FAMILY_CHUNKS &&
+        cn_bad_awaits_stub(packer->core, packer->chain, scan->key))
+        return add_corrupt(packer);
     size_t length = kv_scan_length(scan);
     if (length >= STUBBED_BYTES_MIN) {
         uint64_t print = fingerprint(packer->core, scan);

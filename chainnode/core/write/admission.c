@@ -4,6 +4,7 @@
 #include "base/hash.h"
 #include "base/planted.h"
 #include "base/text.h"
+#include "chainnode/core/format/gaps.h"
 #include "chainnode/core/format/rows_codec.h"
 #include "chainnode/core/integrity/bad_chunks.h"
 #include "chainnode/core/integrity/lost_records.h"
@@ -14,6 +15,7 @@
 #include "chainnode/core/objects/session_table.h"
 #include "chainnode/core/objects/token.h"
 #include "chainnode/core/objects/versions.h"
+#include "chainnode/core/replica/group_map.h"
 #include "chainnode/core/replica/lease.h"
 #include "chainnode/core/replica/positions.h"
 #include "chainnode/core/replica/refuse.h"
@@ -111,10 +113,25 @@ static bool meets_corrupt_record(struct cn_core *core, struct cn_chain *chain,
     return err != ERR_OK || (is_absent && relies_on_absence(core, chain, admission));
 }
 
+/* R97: the next head would not know that an object was left out of the queue. */
+static bool awaits_head_with_queue(const struct cn_core *core, const struct cn_chain *chain,
+                                   uint64_t bucket)
+{
+    if (chain->row.members_count == 1 || chain->lost.is_lost ||
+        cn_coding_policy(core, bucket).version == 0)
+        return false;
+    struct cn_key first = cn_key_queued(chain->id, &(struct cn_queued){.bucket = bucket});
+    struct cn_key end = cn_key_queued(chain->id, &(struct cn_queued){.bucket = bucket + 1});
+    struct slice from = cn_key_slice(&first);
+    struct slice to = cn_key_slice(&end);
+    return cn_gaps_meet(&chain->lost.found, CN_FAMILY_OBJECTS, from, to) ||
+           cn_gaps_meet(&chain->lost.salvaged, CN_FAMILY_OBJECTS, from, to);
+}
+
 bool cn_admit_is_barred(const struct cn_core *core, const struct cn_chain *chain, uint64_t bucket,
                         struct slice key)
 {
-    if (cn_losses_bar_name(chain, bucket, key))
+    if (cn_losses_bar_name(chain, bucket, key) || awaits_head_with_queue(core, chain, bucket))
         return true;
     if (!cn_losses_bar_feed(chain, bucket))
         return false;

@@ -242,6 +242,27 @@ START_TEST(an_object_that_was_written_while_the_queue_was_unreadable_is_coded_la
 }
 END_TEST
 
+START_TEST(a_head_that_is_being_replaced_admits_no_write_that_it_cannot_queue)
+{
+    set_policy((struct wire_coding_policy){.k = 2, .m = 1, .after_s = 5});
+    put_object("z", 1, 2); /* the unreadable range begins after its QUEUED record */
+    stage_chunks("a", 2, 2);
+    struct cn_key key = cn_key_coding(0, CN_CODING_QUEUED + 1);
+    world->are_disks_broken = true;
+    kv_memory_cut(world->nodes[1].store, CN_FAMILY_OBJECTS, cn_key_slice(&key), ERR_CORRUPT);
+    scrub(1);
+    const struct wire_put request = {.upload.low = 2,
+                                     .chunk_count = 2,
+                                     .chunk_bytes = CHUNK_BYTES,
+                                     .size = (uint64_t)2 * CHUNK_BYTES};
+    assert_refused(world, send_put("a", slice_of(NULL, 0), request), ERR_NOT_READY);
+    world_crash(world, 1, SIZE_MAX);
+    reconfigure("23");
+    expect(send_put("a", slice_of(NULL, 0), request), ERR_OK);
+    ck_assert_uint_eq(count_records(2, 0, CN_CODING_QUEUED), 2);
+}
+END_TEST
+
 START_TEST(a_resumed_pass_over_versions_does_not_trust_an_early_end)
 {
     enum { VERSIONS = 80 }; /* more than one step visits */
@@ -301,6 +322,32 @@ START_TEST(a_placeholder_replaces_an_outdated_stub)
     reconfigure("123");
     world_advance(world, 4000000);
     assert_object("a", 1, 2, REPLICATED);
+}
+END_TEST
+
+/* Node 3 returns with the bytes of a chunk that is coded by now, and gets a placeholder for it. */
+START_TEST(a_split_does_not_copy_bytes_that_await_their_stub)
+{
+    const char *key = "a";
+    set_policy((struct wire_coding_policy){.k = 2, .m = 1, .after_s = 5});
+    put_object(key, 1, 2);
+    world_advance(world, 1000000);
+    reconfigure("12");
+    world_advance(world, 5000000);
+    come_to_rest();
+    world_prepare(world);
+    ck_assert(world_wait_prepared(world));
+    damage(2, 0);
+    join("3");
+    ck_assert(world_wait_prepared(world));
+    world_freeze(world, 0, true);
+    world_advance(world, 1000000);
+    ck_assert(world_may_split(world));
+    world_split(world);
+    world_push_all(world);
+    world_advance(world, 4000000);
+    ck_assert_uint_eq(world_chain_of(world, key), 1);
+    assert_object(key, 1, 2, 2);
 }
 END_TEST
 
@@ -573,9 +620,11 @@ int main(void)
         a_purge_does_not_trust_a_scan_that_ends_early,
         a_pass_that_a_store_cuts_short_is_repeated,
         an_object_that_was_written_while_the_queue_was_unreadable_is_coded_later,
+        a_head_that_is_being_replaced_admits_no_write_that_it_cannot_queue,
         a_resumed_pass_over_versions_does_not_trust_an_early_end,
         a_repair_takes_no_stub_from_a_stale_replica,
         a_placeholder_replaces_an_outdated_stub,
+        a_split_does_not_copy_bytes_that_await_their_stub,
         a_returning_replica_catches_up_on_stubs,
         late_entries_meet_the_stubs_of_a_resync,
         late_stubs_meet_the_pending_entries_of_a_resync,
