@@ -1,6 +1,7 @@
 #include "chainnode/core/rescue/leftovers.h"
 
 #include "chainnode/core/chunks/references.h"
+#include "chainnode/core/format/chunk_record.h"
 #include "chainnode/core/format/rows_codec.h"
 #include "chainnode/core/format/rows_version.h"
 #include "chainnode/core/replica/heirs.h"
@@ -29,16 +30,38 @@ static uint32_t count_chunks(const struct cn_core *core, uint32_t chain, struct 
     return count;
 }
 
+/* A stub may be outdated (R101), so it stands only for the same stub. Bytes stand for any chunk. */
+static bool has_other_stub(const struct cn_core *core, uint32_t copy, uint32_t source,
+                           struct cn_reference of)
+{
+    for (uint32_t index = 0; index < of.count; index++) {
+        struct cn_chunk_name name = {copy, of.upload, index};
+        struct wire_stub kept;
+        struct wire_stub left;
+        if (cn_chunk_form_of(&core->kv, name, &kept) != CN_CHUNK_STUB)
+            continue;
+        name.chain = source;
+        enum cn_chunk_form form = cn_chunk_form_of(&core->kv, name, &left);
+        if (form == CN_CHUNK_BYTES ||
+            (form == CN_CHUNK_STUB && !wire_stripe_equal(&kept.stripe, &left.stripe)))
+            return true;
+    }
+    return false;
+}
+
 /* A resync brings records before their chunks, so an incomplete copy may have only the record. */
 static bool lacks_chunks(const struct cn_core *core, const struct wire_copy *copy, uint32_t source,
                          const struct cn_key *key, struct slice value)
 {
     struct cn_references references;
     struct cn_reference reference;
-    if ((copy->flags & WIRE_COPY_INCOMPLETE) == 0 ||
-        !cn_references_of_record(CN_FAMILY_OBJECTS, cn_key_slice(key), value, &references))
+    if (!cn_references_of_record(CN_FAMILY_OBJECTS, cn_key_slice(key), value, &references))
         return false;
     while (cn_references_next(&references, &reference)) {
+        if (CN_RESCUE(core)->has_policies && has_other_stub(core, copy->number, source, reference))
+            return true;
+        if ((copy->flags & WIRE_COPY_INCOMPLETE) == 0)
+            continue;
         uint32_t count = count_chunks(core, copy->number, reference);
         if (count < reference.count && count < count_chunks(core, source, reference))
             return true;

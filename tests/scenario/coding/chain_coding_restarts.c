@@ -1,5 +1,6 @@
 /* A restart brings back stubs whose fragments are gone, and another replica has the data (R102). */
 #include "base/hash.h"
+#include "chainnode/core/format/disk_chains.h"
 #include "placement/placement.h"
 #include "tests/scenario/chain/lib/set_aside_copy.h"
 #include "tests/scenario/coding/coded.h"
@@ -305,6 +306,60 @@ START_TEST(a_replica_from_before_a_split_sets_the_chunks_of_the_child_aside)
 }
 END_TEST
 
+/* Node 1 leaves the parent with the chunk's bytes, and the child with a stub. Node 2 leaves the
+ * child later, and then the fragments are deleted. */
+static void restart_child_with_outdated_stubs(void)
+{
+    char key[] = "a";
+    char other[] = "aa";
+    while (pl_chain_after(WORLD_BUCKET, slice_of_text(key), 1, 1) != 1)
+        key[0]++;
+    while (pl_chain_after(WORLD_BUCKET, slice_of_text(other), 1, 1) != 1)
+        other[0]++;
+    forget_policy();
+    put_object(key, 1, 1);
+    ck_assert(world_split_now(world));
+    reconfigure("23");
+    set_shape(2, 1);
+    world_advance(world, 3000000);
+    ck_assert_uint_eq(assert_chunk(1, (struct cn_chunk_name){0, {.low = 1}, 0}), REPLICATED);
+    ck_assert_uint_eq(assert_chunk(1, (struct cn_chunk_name){1, {.low = 1}, 0}), 2);
+    world_crash(world, 1, SIZE_MAX);
+    world_row_push(world, 1, "23", 0);
+    world_advance(world, 500000);
+    expect(world_put(world, 1, other, "node 1 is older than the restart"), ERR_OK);
+    world_advance(world, 500000);
+    world_crash(world, 2, SIZE_MAX);
+    world_row_push(world, 1, "3", 4);
+    world_advance(world, 2000000);
+    world_row_push(world, 1, "34", 5);
+    world_advance(world, 2000000);
+    world_row_push(world, 1, "345", 0);
+    world_advance(world, 500000);
+    expect(world_delete(world, 1, key), ERR_OK);
+    world_advance(world, 5000000);
+    ck_assert_uint_eq(count_fragments(), 0);
+    world_restart(world, 2);
+    struct world_row *row = &world->rows[1];
+    row->restarts[row->restarts_count++] =
+        (struct wire_restart){row->epoch + 1, world_view(world, 2, 1).applied};
+    world_row_push(world, 1, "2", 0);
+}
+
+START_TEST(a_stub_that_is_set_aside_does_not_stand_for_the_bytes_of_a_leftover)
+{
+    restart_child_with_outdated_stubs();
+    return_node_1();
+    ck_assert_uint_eq(world_rows(world, 1, CN_FAMILY_CHUNKS, CN_SET_ASIDE_FIRST), 1);
+    const struct cn_chunk_name name = {CN_SET_ASIDE_FIRST + 1, {.low = 1}, 0};
+    ck_assert_uint_eq(world_rows(world, 1, CN_FAMILY_CHUNKS, name.chain), 1);
+    ck_assert_uint_eq(assert_chunk(1, name), REPLICATED);
+    world_crash(world, 1, SIZE_MAX);
+    return_node_1();
+    ck_assert_uint_eq(world_rows(world, 1, CN_FAMILY_CHUNKS, name.chain + 1), 0);
+}
+END_TEST
+
 START_TEST(a_stub_that_is_repaired_with_bytes_is_coded_again)
 {
     forget_policy();
@@ -349,6 +404,7 @@ int main(void)
         a_part_of_an_upload_that_was_completed_later_can_be_salvaged,
         staged_chunks_that_were_published_later_are_set_aside,
         a_replica_from_before_a_split_sets_the_chunks_of_the_child_aside,
+        a_stub_that_is_set_aside_does_not_stand_for_the_bytes_of_a_leftover,
         a_stub_that_is_repaired_with_bytes_is_coded_again,
     };
     return fixture_run("chain_coding_restarts", tests, ARRAY_COUNT(tests), coding_set_up);
