@@ -22,6 +22,7 @@
 #include "chainnode/core/objects/versions.h"
 #include "chainnode/core/state/effects.h"
 #include "chainnode/core/state/rows_log.h"
+#include "chainnode/core/state/state.h"
 #include "wire/version_id.h"
 
 /* R25: at a joiner a row may have been copied that is newer than the entry. Such a row stays. */
@@ -325,13 +326,16 @@ static void apply_expire(struct cn_core *core, struct cn_chain *chain, const str
     cn_session_expire(core, chain, entry->update.expire.session, batch);
 }
 
+/* R50: a note speaks for the replicas that serve in its epoch. Any other may lack the deletions
+ * before it, such as a joiner from which the chain restarts. Each epoch gets a note of its own. */
 static void apply_note(struct cn_core *core, struct cn_chain *chain, const struct cn_entry *entry,
                        struct kv_batch *batch)
 {
     (void)core;
     (void)batch;
     uint32_t splits = entry->update.note.pruned_splits;
-    if (splits > chain->pruned && splits <= chain->row.splits)
+    if (cn_is_serving(chain) && entry->update.origin.epoch == chain->epoch &&
+        splits > chain->pruned && splits <= chain->row.splits)
         chain->pruned = splits;
 }
 

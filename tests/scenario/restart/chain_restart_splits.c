@@ -2,6 +2,7 @@
 #include "chainnode/core/format/disk_chains.h"
 #include "chainnode/core/format/rows_codec.h"
 #include "chainnode/core/replica/set_aside_table.h"
+#include "chainnode/core/state/state.h"
 #include "tests/scenario/chain/lib/set_aside_copy.h"
 #include "tests/scenario/restart/missed_split.h"
 
@@ -75,6 +76,24 @@ START_TEST(the_keys_of_a_fully_replicated_child_are_not_copied)
     replicate_child();
     resync_parent();
     ck_assert_uint_eq(world_rows(world, 3, CN_FAMILY_OBJECTS, 1), 0);
+}
+END_TEST
+
+/* The joiner's log has the head's note that no leftovers remain, but no range has come (R50). */
+START_TEST(a_parent_that_restarts_from_an_interrupted_resync_deletes_its_leftovers)
+{
+    miss_split();
+    world_advance(world, PRUNE_US);
+    begin_resync(3);
+    uint64_t base = world_view(world, 3, 0).applied.lsn;
+    cn_chain_get(world->nodes[1].core, 0)->pruned_epoch = 0; /* as if its walk ended only now */
+    world_advance(world, PRUNE_US);
+    ck_assert_uint_gt(world_view(world, 3, 0).applied.lsn, base);
+    ck_assert_uint_eq(world_rows(world, 3, CN_FAMILY_OBJECTS, 0), KEYS);
+    restart_from(0, 3);
+    restart_from(1, 3);
+    assert_child_has_its_keys();
+    ck_assert_uint_eq(world_rows(world, 3, CN_FAMILY_OBJECTS, 0), KEYS - keys_of_child());
 }
 END_TEST
 
@@ -435,6 +454,7 @@ int main(void)
         the_restart_of_the_parent_keeps_the_keys_of_an_under_replicated_child,
         setting_the_parent_aside_keeps_the_keys_of_an_under_replicated_child,
         the_keys_of_a_fully_replicated_child_are_not_copied,
+        a_parent_that_restarts_from_an_interrupted_resync_deletes_its_leftovers,
         an_interrupted_move_of_the_child_keeps_the_keys_from_the_parent,
         the_keys_from_the_parent_are_set_aside_after_an_interrupted_move_of_the_child,
         a_prepared_child_that_is_behind_its_parent_gives_a_restart_no_position,
