@@ -64,17 +64,14 @@ static bool cn_has_writes(const struct cn_core *core, const struct cn_chain *cha
            (chain->role == CN_ROLE_JOINER && cn_target_has_range(core, chain));
 }
 
-static void write_pending(struct cn_core *core, struct cn_chain *chain, struct kv_batch *batch)
+static void write_pending(struct cn_chain *chain, struct kv_batch *batch)
 {
     while (chain->written < chain->applied.lsn) {
         const struct cn_entry *entry = cn_entry_at(chain, ++chain->written);
-        size_t from = batch->count;
-        cn_twin_look(core, chain, &entry->update);
         cn_pending_row_put(batch, entry);
         if (cn_update_has(&entry->update, CN_CARRIES_CHUNK) && !PLANTED(R12_CHUNK_NOT_DURABLE))
             cn_chunk_write(entry, batch); /* in the same batch: R12 */
         cn_spill_write(entry, batch);
-        cn_twin_follow(core, chain, &entry->update, batch, from);
     }
 }
 
@@ -118,8 +115,9 @@ static void write_reset(struct cn_chain *chain, struct kv_batch *batch)
 static void apply(struct cn_core *core, struct cn_chain *chain, struct cn_entry *entry,
                   struct kv_batch *batch)
 {
-    size_t from = batch->count;
     cn_twin_look(core, chain, &entry->update);
+    cn_twin_write_chunks(chain, entry, batch);
+    size_t from = batch->count;
     core->updated_chain = chain->id;
     /* A new entry stops the node first: the fault may pass, and after the start it is inherited. */
     bool is_last_try =
@@ -170,7 +168,7 @@ static bool write_chain(struct cn_core *core, struct cn_chain *chain, struct kv_
     }
     /* After what is older: an ABORT deletes the chunks of its upload, not those that a later STAGE
      * has put there again. */
-    write_pending(core, chain, batch);
+    write_pending(chain, batch);
     enum err err = cn_counts_write(core, chain, batch);
     if (err != ERR_OK)
         cn_unreadable(core, chain, true, err);

@@ -23,6 +23,7 @@
 #include "chainnode/core/state/entry.h"
 #include "chainnode/core/state/keys.h"
 #include "chainnode/core/state/record_facts.h"
+#include "chainnode/core/state/rows_log.h"
 #include "chainnode/core/state/state.h"
 #include "chainnode/core/state/twin_state.h"
 #include "chainnode/core/types/spaces.h"
@@ -40,7 +41,7 @@ enum {
 /* An item of cn_twin.taken. */
 struct taken {
     struct list_node node;
-    struct id128 upload;
+    struct cn_reference chunks;
 };
 
 /* ---- beginning and end ---- */
@@ -215,6 +216,20 @@ void cn_twin_follow(struct cn_core *core, struct cn_chain *chain, const struct c
     twin->is_following = false;
 }
 
+/* Chunks of older entries are copied with their records: they may have been repaired since. */
+void cn_twin_write_chunks(const struct cn_chain *chain, const struct cn_entry *entry,
+                          struct kv_batch *batch)
+{
+    const struct cn_twin *twin = chain->twin;
+    if (twin == NULL || !twin->is_following || entry->update.origin.lsn <= twin->begun_lsn)
+        return;
+    struct cn_entry copy = *entry;
+    copy.update.chain = twin->half->id;
+    if (cn_update_has(&copy.update, CN_CARRIES_CHUNK))
+        cn_chunk_write(&copy, batch);
+    cn_spill_write(&copy, batch);
+}
+
 void cn_twin_note_takeover(struct cn_twin *twin, const struct cn_entry *entry)
 {
     const struct cn_update *update = &entry->update;
@@ -230,7 +245,7 @@ void cn_twin_note_takeover(struct cn_twin *twin, const struct cn_entry *entry)
     struct cn_reference reference;
     while (cn_references_next(&references, &reference)) {
         struct taken *taken = mem_calloc(1, sizeof *taken);
-        taken->upload = reference.upload;
+        taken->chunks = reference;
         list_append(&twin->taken, &taken->node);
     }
     cn_object_state_release(&value);
@@ -335,18 +350,21 @@ static enum err copy_rows(struct cn_core *core, struct cn_chain *chain, struct k
     return err;
 }
 
-/* Chunks of one upload, as far as the budget goes: as many as are named at least, without a gap. */
-static enum err copy_upload(struct cn_core *core, const struct cn_chain *chain, struct id128 id,
-                            uint32_t count, struct kv_batch *batch, struct budget *budget)
+/* Chunks of one upload, as far as the budget goes: at least `required`, without a gap. Those beyond
+ * the reference are of pending entries. */
+static enum err copy_upload(struct cn_core *core, const struct cn_chain *chain,
+                            struct cn_reference chunks, uint32_t required, struct kv_batch *batch,
+                            struct budget *budget)
 {
     struct cn_twin *twin = chain->twin;
+    struct id128 id = chunks.upload;
     struct cn_key from = cn_key_upload(chain->id, id);
-    struct cn_key to = cn_key_chunk(chain->id, id, UINT32_MAX);
     /* Another value may have taken the place of the one that was begun. */
     if (twin->chunk.length == 0 ||
         !slice_starts_with(cn_key_slice(&twin->chunk), cn_key_slice(&from)))
         twin->chunk = cn_key_chunk(chain->id, id, 0);
     uint32_t next = bytes_get_u32(twin->chunk.bytes + 20);
+    struct cn_key to = cn_key_chunk(chain->id, id, next > chunks.count ? next : chunks.count);
     struct kv_scan rows =
         kv_scan_begin(&core->kv, CN_FAMILY_CHUNKS, cn_key_slice(&twin->chunk), cn_key_slice(&to));
     while (!is_spent(budget) && cn_bad_scan_next(core, &rows)) {
@@ -361,7 +379,7 @@ static enum err copy_upload(struct cn_core *core, const struct cn_chain *chain, 
     }
     bool is_end = !is_spent(budget);
     enum err err = kv_scan_end(&rows);
-    if (err == ERR_OK && is_end && next < count)
+    if (err == ERR_OK && is_end && next < required)
         err = ERR_NOT_FOUND;
     if (err == ERR_OK && is_end) {
         twin->value++;
@@ -392,7 +410,7 @@ static enum err copy_chunks(struct cn_core *core, const struct cn_chain *chain,
     while (has_more && err == ERR_OK && !is_spent(budget)) {
         has_more = cn_references_next(&references, &reference);
         if (has_more)
-            err = copy_upload(core, chain, reference.upload, reference.count, batch, budget);
+            err = copy_upload(core, chain, reference, reference.count, batch, budget);
     }
     if (references.is_corrupt)
         err = ERR_CORRUPT;
@@ -408,9 +426,9 @@ static enum err copy_taken(struct cn_core *core, const struct cn_chain *chain,
 {
     struct cn_twin *twin = chain->twin;
     struct taken *taken = CONTAINER_OF(list_first(&twin->taken), struct taken, node);
-    bool is_released = cn_is_released(core, chain->id, taken->upload);
+    bool is_released = cn_is_released(core, chain->id, taken->chunks.upload);
     twin->value = 0;
-    enum err err = is_released ? ERR_OK : copy_upload(core, chain, taken->upload, 0, batch, budget);
+    enum err err = is_released ? ERR_OK : copy_upload(core, chain, taken->chunks, 0, batch, budget);
     if (is_released || twin->value > 0) {
         list_remove(&taken->node);
         mem_free(taken);

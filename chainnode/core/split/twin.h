@@ -24,6 +24,10 @@ void cn_twin_look(const struct cn_core *core, struct cn_chain *chain,
                   const struct cn_update *update);
 void cn_twin_follow(struct cn_core *core, struct cn_chain *chain, const struct cn_update *update,
                     struct kv_batch *batch, size_t from);
+/* After cn_twin_look, before the entry is applied. The twin has no log, so it gets an entry's
+ * chunks only now: nothing would refer to them if a restart took the twin as it is (R62). */
+void cn_twin_write_chunks(const struct cn_chain *chain, const struct cn_entry *entry,
+                          struct kv_batch *batch);
 /* With the state row of the chain. */
 void cn_twin_state_write(struct cn_core *core, struct cn_chain *chain,
                          const struct cn_state_row *row, struct kv_batch *batch, uint64_t token);

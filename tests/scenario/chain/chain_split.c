@@ -268,6 +268,35 @@ START_TEST(a_restarted_node_knows_that_the_rows_of_the_other_half_are_gone)
 }
 END_TEST
 
+/* The child has no log, and a restart may take it as it is (R62). Nothing would delete them. */
+START_TEST(a_prepared_child_has_no_chunks_of_pending_entries)
+{
+    enum { UPLOADS = 300 }; /* more than the first batch of the copy takes */
+    unsigned i = 0;
+    while (pl_chain(WORLD_BUCKET, slice_of_text(name_of(i)), 1, 2) != 1)
+        i++;
+    for (uint64_t upload = 1; upload <= UPLOADS; upload++) {
+        world_stage(world, 0, name_of(i), upload, 0, "chunk");
+        world_run(world);
+    }
+    world_prepare(world);
+    for (unsigned step = 0; step < 1000 && world_rows(world, 1, CN_FAMILY_UPLOADS, 1) == 0; step++)
+        world_advance(world, 1000);
+    ck_assert_uint_gt(world_rows(world, 1, CN_FAMILY_UPLOADS, 1), 0);
+    ck_assert_uint_lt(world_rows(world, 1, CN_FAMILY_UPLOADS, 1), UPLOADS);
+    world->is_link_cut[1][2] = true;
+    world_stage(world, 0, name_of(i), UPLOADS, 1, "rest");
+    world_stage(world, 0, name_of(i), UPLOADS + 1, 0, "chunk");
+    ck_assert(world_wait_prepared(world));
+    ck_assert_uint_eq(world_rows(world, 1, CN_FAMILY_CHUNKS, 0), UPLOADS + 2);
+    ck_assert_uint_eq(world_rows(world, 1, CN_FAMILY_CHUNKS, 1), UPLOADS);
+    world->is_link_cut[1][2] = false;
+    ck_assert(world_split_now(world));
+    ck_assert_uint_eq(world_rows(world, 1, CN_FAMILY_CHUNKS, 1), UPLOADS + 2);
+    assert_whole();
+}
+END_TEST
+
 /* Rows that an earlier twin has and the chain has no more would come back with the next one. */
 START_TEST(a_twin_of_before_a_restart_is_left_as_a_whole)
 {
@@ -609,6 +638,7 @@ int main(void)
     tcase_add_test(tests, rows_that_the_store_hides_for_a_while_go_too);
     tcase_add_test(tests, each_chain_is_split_in_its_turn);
     tcase_add_test(tests, a_restarted_node_knows_that_the_rows_of_the_other_half_are_gone);
+    tcase_add_test(tests, a_prepared_child_has_no_chunks_of_pending_entries);
     tcase_add_test(tests, a_twin_of_before_a_restart_is_left_as_a_whole);
     tcase_add_test(tests, hidden_records_of_an_earlier_child_do_not_return);
     tcase_add_test(tests, rotten_rows_of_an_earlier_twin_are_left_behind);
