@@ -30,7 +30,8 @@ static uint32_t count_chunks(const struct cn_core *core, uint32_t chain, struct 
     return count;
 }
 
-/* A stub may be outdated (R101), so it stands only for the same stub. Bytes stand for any chunk. */
+/* A stub may be outdated (R101), so it stands only for a leftover that is absent or is known to be
+ * the same stub. Bytes stand for any chunk. */
 static bool has_other_stub(const struct cn_core *core, uint32_t copy, uint32_t source,
                            struct cn_reference of)
 {
@@ -42,8 +43,8 @@ static bool has_other_stub(const struct cn_core *core, uint32_t copy, uint32_t s
             continue;
         name.chain = source;
         enum cn_chunk_form form = cn_chunk_form_of(&core->kv, name, &left);
-        if (form == CN_CHUNK_BYTES ||
-            (form == CN_CHUNK_STUB && !wire_stripe_equal(&kept.stripe, &left.stripe)))
+        bool is_same = form == CN_CHUNK_STUB && wire_stripe_equal(&kept.stripe, &left.stripe);
+        if (form != CN_CHUNK_ABSENT && !is_same)
             return true;
     }
     return false;

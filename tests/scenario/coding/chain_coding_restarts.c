@@ -360,6 +360,24 @@ START_TEST(a_stub_that_is_set_aside_does_not_stand_for_the_bytes_of_a_leftover)
 }
 END_TEST
 
+START_TEST(a_stub_that_is_set_aside_does_not_stand_for_an_unreadable_leftover)
+{
+    restart_child_with_outdated_stubs();
+    const struct cn_chunk_name name = {0, {.low = 1}, 0};
+    struct cn_key key = cn_key_chunk(name.chain, name.upload, name.index);
+    world->are_disks_broken = true;
+    ck_assert(kv_memory_damage(world->nodes[1].store, CN_FAMILY_CHUNKS, cn_key_slice(&key)));
+    return_node_1();
+    const struct wire_rescued *listed =
+        &world_reply(world, aside_ask((struct wire_rescue){.number = CN_SET_ASIDE_FIRST}))
+             ->u.rescued;
+    ck_assert_uint_eq(listed->copies_count, 2);
+    ck_assert_uint_ne(listed->copies[1].flags & WIRE_COPY_UNREADABLE, 0);
+    struct wire_stub stub;
+    ck_assert_int_eq(cn_chunk_form_of(&world->nodes[1].kv, name, &stub), CN_CHUNK_UNREADABLE);
+}
+END_TEST
+
 START_TEST(a_stub_that_is_repaired_with_bytes_is_coded_again)
 {
     forget_policy();
@@ -405,6 +423,7 @@ int main(void)
         staged_chunks_that_were_published_later_are_set_aside,
         a_replica_from_before_a_split_sets_the_chunks_of_the_child_aside,
         a_stub_that_is_set_aside_does_not_stand_for_the_bytes_of_a_leftover,
+        a_stub_that_is_set_aside_does_not_stand_for_an_unreadable_leftover,
         a_stub_that_is_repaired_with_bytes_is_coded_again,
     };
     return fixture_run("chain_coding_restarts", tests, ARRAY_COUNT(tests), coding_set_up);
