@@ -5,6 +5,7 @@ integration_program(overload_delay delay.c LIBS catena_system)
 # A sanitizer's tree is too slow to fill a link, and its memory is not the product's.
 if(NOT CATENA_SANITIZE)
   set(programs ${bin} --generator ${helpers}/overload_load --delay ${helpers}/overload_delay)
+  integration_script(overload_oracle oracle_test.py 60)
   integration_script(overload_sample sweep.py 600 ${programs} --sample 2 --seed 149)
   integration_script(overload_sweep sweep.py 3400 long ${programs})
   set_tests_properties(overload_sample overload_sweep PROPERTIES RUN_SERIAL TRUE)

@@ -4,11 +4,11 @@ import contextlib
 import datetime
 import math
 import time
-from pathlib import Path
 
 from cluster import REPLICAS, replica_counts
 from generator import Generator, Load, failures, successes, throughput
-from oracle import MEMORY_MAX, RECOVERY_SECONDS_MAX, Result, follow_replicas
+from machine import Machine
+from oracle import MEMORY_MAX, RECOVERY_SECONDS_MAX, Phase, Result, follow_replicas
 from resources import KIB, MIB
 from sandbox import Failure, lift_limits
 
@@ -21,12 +21,6 @@ PROBE_SECONDS = 0.4
 PEAK_MISSED = 1.3  # an overload that achieves this much of the peak shows that the peak is higher
 
 
-def machine_usage():
-    """Seconds for which all CPUs were busy, and all seconds, in ticks."""
-    ticks = [int(word) for word in Path("/proc/stat").read_text().split("\n", 1)[0].split()[1:9]]
-    return sum(ticks) - ticks[3] - ticks[4], sum(ticks)
-
-
 class Measurement:
     def __init__(self, cell, cluster, program, length):
         self.cell = cell
@@ -35,7 +29,7 @@ class Measurement:
         self.generator = Generator(program, cell.load)
         self.probe = Generator(program, Load("put", KIB))  # a put needs every node, link and disk
         self.cold = Generator(program, Load("get", MIB, int(cell.resource.backlog_bytes * length) // MIB, "cold"))
-        self.result = Result()
+        self.result = Result(is_cpu_limited=cell.resource.limits_cpu)
 
     def keep_cold(self):
         # Dropping a file's cache also writes its dirty pages, and this process is not throttled.
@@ -49,23 +43,8 @@ class Measurement:
         times = sorted(response.end - response.start if response.outcome == "ok" else math.inf for response in responses)
         return times[len(times) * 3 // 4]
 
-    def find_peak(self):
-        """Closed loops with ever more clients, until they keep a queue of 0.3 s or the time is used up."""
-        seconds = STEP_SECONDS * self.length
-        deadline = time.monotonic() + 2.8 * seconds
-        clients = 6
-        while True:
-            self.generator.start(clients, seconds)
-            self.result.peak = max(self.result.peak, throughput(self.generator.finish(self.keep_cold), seconds))
-            wanted = min(max(round(self.result.peak * 0.1) * 3, 12), 384)
-            if wanted < 1.5 * clients or time.monotonic() > deadline:
-                return
-            clients = wanted
-
-    def overload(self):
-        """Returns when the admitted work has drained, with the time of the last response."""
-        seconds = OVERLOAD_SECONDS * self.length
-        outstanding = min(max(round(self.result.peak * QUEUED_SECONDS * self.length), 12), OUTSTANDING_MAX)
+    def run_load(self, outstanding, seconds, rate=0):
+        machine = Machine()
         samples = []
         start = time.monotonic()
 
@@ -73,15 +52,37 @@ class Measurement:
             self.keep_cold()
             now = time.monotonic()
             if now < start + seconds or len(samples) < 2:
-                samples.append((now, self.cell.resource.usage(self.cluster), machine_usage()))
+                samples.append((now, self.cell.resource.usage(self.cluster)))
+                machine.sample()
 
-        self.generator.start(outstanding, seconds, rate=max(OVERLOAD * self.result.peak, 1))
+        self.generator.start(outstanding, seconds, rate=rate)
         responses = self.generator.finish(sample)
-        self.result.overloaded = throughput(responses, seconds)
-        (since, before, (busy_before, all_before)), (until, after, (busy, everything)) = samples[len(samples) // 4], samples[-1]
-        self.result.usage = max(new - old for old, new in zip(before, after, strict=True)) / (until - since)
-        self.result.machine_busy = (busy - busy_before) / max(everything - all_before, 1)
-        return max(response.end for response in responses)
+        while len(samples) < 2:
+            sample()
+        (since, before), (until, after) = samples[len(samples) // 4], samples[-1]
+        usage = max(new - old for old, new in zip(before, after, strict=True)) / (until - since)
+        return Phase(throughput(responses, seconds), usage, machine.busy, machine.speed)
+
+    def find_peak(self):
+        """Closed loops with ever more clients, until they keep a queue of 0.3 s or the time is used up."""
+        seconds = STEP_SECONDS * self.length
+        deadline = time.monotonic() + 2.8 * seconds
+        clients = 6
+        while True:
+            step = self.run_load(clients, seconds)
+            if step.throughput > self.result.peak.throughput:
+                self.result.peak = step
+            wanted = min(max(round(self.result.peak.throughput * 0.1) * 3, 12), 384)
+            if wanted < 1.5 * clients or time.monotonic() > deadline:
+                return
+            clients = wanted
+
+    def overload(self):
+        """Returns when the admitted work has drained, with the time of the last response."""
+        peak = self.result.peak.throughput
+        outstanding = min(max(round(peak * QUEUED_SECONDS * self.length), 12), OUTSTANDING_MAX)
+        self.result.overloaded = self.run_load(outstanding, OVERLOAD_SECONDS * self.length, rate=max(OVERLOAD * peak, 1))
+        return max(response.end for response in self.generator.responses)
 
     def recover(self, drained, normal):
         while True:

@@ -21,12 +21,19 @@ MEMORY_MAX = {
 }
 
 
+@dataclass(frozen=True)
+class Phase:
+    throughput: float = 0  # successful requests per second
+    usage: float = 0  # share of the resource's limit
+    machine_busy: float = 0  # share of all CPUs
+    machine_speed: float = 1  # fixed work per CPU second
+
+
 @dataclass
 class Result:
-    peak: float = 0  # successful requests per second
-    overloaded: float = 0
-    usage: float = 0  # share of the resource's limit during the overload
-    machine_busy: float = 0  # share of all CPUs during the overload
+    is_cpu_limited: bool = False  # by the cell
+    peak: Phase = Phase()
+    overloaded: Phase = Phase()
     recovery_seconds: float = math.inf
     failures: collections.Counter = field(default_factory=collections.Counter)
     unreadable: collections.Counter = field(default_factory=collections.Counter)
@@ -39,7 +46,15 @@ class Result:
 
     @property
     def ratio(self):
-        return self.overloaded / self.peak if self.peak > 0 else 0
+        return self.overloaded.throughput / self.peak.throughput if self.peak.throughput > 0 else 0
+
+    @property
+    def speed(self):
+        """The share of their speed at the peak that the CPUs had under overload; 1 unless they limited both phases."""
+        if not all(phase.usage >= SATURATED if self.is_cpu_limited else phase.usage < SATURATED <= phase.machine_busy
+                   for phase in (self.peak, self.overloaded)):
+            return 1
+        return min(self.overloaded.machine_speed / self.peak.machine_speed, 1)
 
 
 def follow_replicas(start, changes, end):
@@ -72,7 +87,7 @@ def violations(result):
         (result.writes_below > 0, "writes acknowledged while chains lacked replicas"),
         (result.exits > 0, f"{result.exits} processes ended"),
         *((used > MEMORY_MAX[name], f"{name} used {used // MIB} MiB") for name, used in result.memory.items()),
-        (result.ratio < RATIO_MIN, f"throughput below {RATIO_MIN} of the peak"),
+        (result.ratio < RATIO_MIN * result.speed, f"throughput below {RATIO_MIN} of the peak"),
         (result.recovery_seconds > RECOVERY_SECONDS_MAX, f"latency not normal within {RECOVERY_SECONDS_MAX} s"),
         (unexpected, f"clients saw {describe(unexpected)}"),
         (result.unreadable, f"reading back: {describe(result.unreadable)}"),

@@ -36,6 +36,7 @@ class Resource:
     backlog_bytes: int  # data for a resync, a rebuild or coding that lasts for a cell
 
     needs_block_devices = False
+    limits_cpu = False
 
     def missing(self):
         """Why this machine cannot limit the resource, or None."""
@@ -100,6 +101,7 @@ class Disk(Resource):
 class Cpu(Resource):
     """A share of a core for each host, which leaves time for the load generator and the kernel."""
 
+    limits_cpu = True
     PERIOD_US = 20000
     QUOTA_US = 8000
 

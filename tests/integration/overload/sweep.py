@@ -16,19 +16,20 @@ from resources import MIB
 from table import CELLS
 
 REUSED_BYTES_MAX = 768 * MIB  # on one host; the data is in memory
-ROW = "{:<28}{:>8}{:>8}{:>6}{:>9}{:>8}{:>7}{:>10}{:>9}{:>10}{:>8}{:>5}  {}"
-HEADING = ROW.format("cell", "peak/s", "3x /s", "ratio", "SlowDown", "evicted", "below", "MiB n/gw", "recovery", "saturated",
-                     "machine", "s", "verdict")
+ROW = "{:<28}{:>8}{:>8}{:>6}{:>6}{:>9}{:>8}{:>7}{:>10}{:>9}{:>10}{:>8}{:>5}  {}"
+HEADING = ROW.format("cell", "peak/s", "3x /s", "ratio", "speed", "SlowDown", "evicted", "below", "MiB n/gw", "recovery",
+                     "saturated", "machine", "s", "verdict")
 
 
 def row(cell, result, seconds, verdict):
+    overloaded = result.overloaded
     return ROW.format(
-        cell.name, f"{result.peak:.1f}", f"{result.overloaded:.1f}", f"{result.ratio:.2f}", result.failures["SlowDown"],
-        result.evictions, result.writes_below,
+        cell.name, f"{result.peak.throughput:.1f}", f"{overloaded.throughput:.1f}", f"{result.ratio:.2f}", f"{result.speed:.2f}",
+        result.failures["SlowDown"], result.evictions, result.writes_below,
         "/".join(str(result.memory.get(program, 0) // MIB) for program in ("catena-node", "catena-gateway")),
         "never" if result.recovery_seconds == math.inf else f"{result.recovery_seconds:.1f} s",
-        f"{'yes' if result.usage >= SATURATED else 'no'} {result.usage:4.0%}", f"{result.machine_busy:.0%}", f"{seconds:.0f}",
-        verdict + "".join(f" ({note})" for note in result.notes))
+        f"{'yes' if overloaded.usage >= SATURATED else 'no'} {overloaded.usage:4.0%}", f"{overloaded.machine_busy:.0%}",
+        f"{seconds:.0f}", verdict + "".join(f" ({note})" for note in result.notes))
 
 
 class Sweep:
@@ -65,7 +66,7 @@ class Sweep:
         else:
             problems = violations(result)
             print(row(cell, result, time.monotonic() - start, "FAILED: " + "; ".join(problems) if problems else "ok"), flush=True)
-            if result.usage < SATURATED:
+            if result.overloaded.usage < SATURATED:
                 self.unsaturated.append(cell.name)
             if problems:
                 measurement.keep_responses(self.cluster.live / "responses.log")
