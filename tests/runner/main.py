@@ -1,6 +1,7 @@
 """tests/run: builds what the steps of plan.py need, runs them with ctest, and reports what passed, failed and was skipped."""
 
 import argparse
+import collections
 import contextlib
 import json
 import os
@@ -46,14 +47,29 @@ def is_debian_12():
     return path.exists() and "VERSION_CODENAME=bookworm" in path.read_text().splitlines()
 
 
+def with_descendants(pid):
+    """The process and all that descend from it, parents first."""
+    children = collections.defaultdict(list)
+    for stat in Path("/proc").glob("[0-9]*/stat"):
+        with contextlib.suppress(OSError):  # it has ended
+            children[int(stat.read_bytes().rpartition(b")")[2].split()[1])].append(int(stat.parent.name))
+    family, generation = [], [pid]
+    while generation:
+        family += generation
+        generation = [child for parent in generation for child in children[parent]]
+    return family
+
+
 @contextlib.contextmanager
 def process(command, **options):
-    """A child process that does not outlive the block."""
+    """A child process that does not outlive the block. Nor do its descendants: ctest passes no signal on to its tests."""
     with subprocess.Popen(command, stdin=subprocess.DEVNULL, stderr=subprocess.STDOUT, **options) as child:
         try:
             yield child
         finally:
-            child.terminate()
+            for pid in with_descendants(child.pid) if child.poll() is None else []:
+                with contextlib.suppress(ProcessLookupError, PermissionError):
+                    os.kill(pid, signal.SIGTERM)
 
 
 class Run:

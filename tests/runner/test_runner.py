@@ -5,6 +5,7 @@ import io
 import json
 import os
 import re
+import select
 import shutil
 import subprocess
 import tempfile
@@ -115,6 +116,12 @@ class Runner(Project):
     def test_what_ctest_does_not_finish_has_failed(self):
         self.assertEqual(self.perform("-L killer"), (1, "0 passed, 1 failed, 0 skipped"))
         self.assertIn("  step: kills_ctest (Not Run)", self.lines)
+
+    def test_an_interrupted_run_ends_what_its_tests_started(self):
+        with main.process(["sh", "-c", "sh -c 'sleep 100 & echo $!; wait'; true"], stdout=subprocess.PIPE) as child:
+            grandchild = os.pidfd_open(int(child.stdout.readline()))
+            self.addCleanup(os.close, grandchild)
+        self.assertTrue(select.select([grandchild], [], [], 10)[0])
 
     def test_no_test_finds_the_cluster_of_quickstart(self):
         with mock.patch.dict(os.environ, CATENA_MASTERS="127.0.0.1:1"):
