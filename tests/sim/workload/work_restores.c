@@ -1,5 +1,6 @@
 #include "tests/sim/workload/work_restores.h"
 
+#include "tests/sim/workload/workload.h"
 #include "wire/manifest.h"
 
 enum { WRITERS = 2, KEYS = 4, CHUNK_BYTES_MAX = 2000 };
@@ -96,7 +97,8 @@ static void restored(void *self, const struct cl_effect *effect)
     struct writer *writer = self;
     enum err err = effect->result.err;
     writer->version = effect->result.version;
-    if (err == (writer->item == NULL ? ERR_OK : ERR_NO_KEY))
+    if (err == (writer->item == NULL ? ERR_OK : ERR_NO_KEY) &&
+        !workload_snapshot_may_hide(topic_world(), writer->actor.called_us, err))
         world_fail(topic_world(), "a restore of %.*s contradicts the listing of its snapshot: %s",
                    (int)writer->put.key.length, (const char *)writer->put.key.data, err_name(err));
     if (err == ERR_OK && writer->item != NULL)

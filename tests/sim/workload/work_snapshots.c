@@ -195,7 +195,7 @@ static void object_read(void *self, const struct cl_effect *effect)
     enum err err = effect->result.err;
     if (err != ERR_OK && err != ERR_NO_KEY) {
         note_failure(user, actor->submit.key, err);
-    } else {
+    } else if (!workload_snapshot_may_hide(topic_world(), actor->called_us, err)) {
         view_expect_read(user->view, actor->submit.key, user->item, &effect->result);
     }
     if (err == ERR_OK && user->item != NULL) {

@@ -417,6 +417,11 @@ bool workload_list_may_lack(const struct world *world, uint64_t called_us)
     return called_us < world->short_until_us;
 }
 
+bool workload_snapshot_may_hide(const struct world *world, uint64_t called_us, enum err err)
+{
+    return err == ERR_NO_KEY && workload_list_may_lack(world, called_us);
+}
+
 static void list_done(void *context, const struct cl_effect *effect)
 {
     struct work *work = context;

@@ -34,6 +34,8 @@ void workload_count(struct world *world, const struct cl_submit *submit, uint32_
                     uint64_t called_us);
 /* A key may be missing from a listing that began then: a store hides rows. */
 bool workload_list_may_lack(const struct world *world, uint64_t called_us);
+/* The same for a key of a snapshot, which is found by a scan of its kept records. */
+bool workload_snapshot_may_hide(const struct world *world, uint64_t called_us, enum err err);
 void workload_note_bucket(struct workload *workload);
 /* work_buckets.c: buckets that are made, filled by several clients and deleted (R37). */
 void buckets_begin(struct workload *workload, struct world *world);
