@@ -463,19 +463,6 @@ static enum err start_network(struct worker *worker)
         tls_only_warn(&settings->own, bound);
     if (choose_address(worker, bound) != ERR_OK)
         return ERR_NOT_READY;
-    struct known_masters known;
-    keeper_read(settings->own.directory, &node->identity->cluster, &known);
-    node->keeper = keeper_new(settings->own.directory, &known);
-    struct masters_options masters = {
-        .count = settings->master_count,
-        .known = &known,
-        .heartbeat_us = settings->heartbeat_us,
-        .tag_base = NODE_TAG_MASTERS,
-        .seed = random_seed(),
-    };
-    for (uint32_t i = 0; i < settings->master_count; i++)
-        masters.addresses[i] = settings->masters[i];
-    node->masters = masters_new(node->transport, &masters);
     const struct links_options peers = {
         .tag_base = NODE_TAG_PEERS,
         .id_max = UINT32_MAX,
@@ -544,6 +531,25 @@ static enum err start_core_recovered(struct worker *worker)
     if (err == ERR_OK)
         err = start_store(worker, true);
     return err == ERR_OK ? start_core(worker) : err;
+}
+
+/* Last: a master that is being restored gives up if a node is connected but sends no heartbeats. */
+static void start_masters(struct node *node)
+{
+    const struct node_settings *settings = node->settings;
+    struct known_masters known;
+    keeper_read(settings->own.directory, &node->identity->cluster, &known);
+    node->keeper = keeper_new(settings->own.directory, &known);
+    struct masters_options masters = {
+        .count = settings->master_count,
+        .known = &known,
+        .heartbeat_us = settings->heartbeat_us,
+        .tag_base = NODE_TAG_MASTERS,
+        .seed = random_seed(),
+    };
+    for (uint32_t i = 0; i < settings->master_count; i++)
+        masters.addresses[i] = settings->masters[i];
+    node->masters = masters_new(node->transport, &masters);
 }
 
 static void start_threads(struct worker *worker)
@@ -672,6 +678,7 @@ static enum err start(struct worker *worker)
         return err;
     own_disk_watch(&worker->node);
     start_threads(worker);
+    start_masters(&worker->node);
     return ERR_OK;
 }
 

@@ -83,7 +83,7 @@ static void on_opened(struct restoring *work, const struct transport_event *even
     cm_restore_connected(work->restore, *node, work->now_us);
 }
 
-static void on_closed(struct restoring *work, uint64_t conn)
+static void forget_connection(struct restoring *work, uint64_t conn)
 {
     uint32_t *node = map_remove(&work->nodes, conn);
     if (node == NULL)
@@ -121,6 +121,8 @@ static void on_message(struct restoring *work, uint64_t conn, const struct wire_
         (void)transport_send(work->transport, conn, &reply);
     } else if (node != NULL && message->type == WIRE_CONFIG) {
         cm_restore_page(work->restore, *node, message);
+    } else if (message->type == WIRE_OBITUARY) {
+        forget_connection(work, conn); /* a supervisor's, with the hello of its dead worker */
     } else if (message->type == WIRE_ADMIN || message->type == WIRE_WATCH) {
         refuse(work, conn, message);
     }
@@ -133,7 +135,7 @@ static void on_event(struct restoring *work, struct transport_event *event)
     else if (event->kind == TRANSPORT_MESSAGE)
         on_message(work, event->conn, &event->message);
     else if (event->kind == TRANSPORT_CLOSED)
-        on_closed(work, event->conn);
+        forget_connection(work, event->conn);
     wire_message_release(&event->message);
 }
 

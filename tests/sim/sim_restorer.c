@@ -43,7 +43,7 @@ void sim_restorer_free(struct sim_restorer *restorer)
     mem_free(restorer);
 }
 
-static void on_closed(struct sim_restorer *restorer, uint64_t conn)
+static void forget_connection(struct sim_restorer *restorer, uint64_t conn)
 {
     const struct sim_process *node = map_remove(&restorer->nodes, conn);
     const struct sim_process *other = NULL;
@@ -69,6 +69,8 @@ static void on_message(struct sim_restorer *restorer, uint64_t conn,
                         &reply.u.beat_reply);
     } else if (node != NULL && message->type == WIRE_CONFIG) {
         cm_restore_page(restorer->restore, node->id, message);
+    } else if (message->type == WIRE_OBITUARY) {
+        forget_connection(restorer, conn);
     } else if (message->type == WIRE_ADMIN || message->type == WIRE_WATCH) {
         reply.type = WIRE_REFUSED;
         reply.u.refused =
@@ -88,7 +90,7 @@ void sim_restorer_item(struct sim_restorer *restorer, const struct sim_item *ite
                       process_find(process->world, SIM_NODE, item->hello.id));
         cm_restore_connected(restorer->restore, item->hello.id, process->local_us);
     } else if (item->kind == SIM_ITEM_CLOSED) {
-        on_closed(restorer, item->conn);
+        forget_connection(restorer, item->conn);
     } else if (item->kind == SIM_ITEM_MESSAGE) {
         on_message(restorer, item->conn, &item->message);
     }

@@ -39,7 +39,8 @@ enum err cm_rebuild_new(const struct uuid *cluster, struct slice former, const u
                         uint32_t without_count, uint64_t seed, struct cm_restore **ret_restore);
 void cm_restore_free(struct cm_restore *restore);
 
-/* Connections of nodes, by node: the newest one counts. */
+/* Connections of nodes, by node: the newest one counts. One that carries a death notice is a
+ * supervisor's, which sends no heartbeats: the caller treats it as closed from then on. */
 void cm_restore_connected(struct cm_restore *restore, uint32_t node, uint64_t now_us);
 void cm_restore_disconnected(struct cm_restore *restore, uint32_t node);
 /* A heartbeat, and the answer to it. */

@@ -37,6 +37,8 @@ catena_unit_test(test_supervisor LIBS catena_node_parts catena_transport
                          ${CMAKE_SOURCE_DIR}/chainnode/io/keeper.c
                          ${CMAKE_SOURCE_DIR}/chainnode/io/obituary.c)
 target_link_options(test_supervisor PRIVATE -Wl,--wrap=waitpid)
+catena_unit_test(test_start LIBS catena_node_io catena_test_files)
+target_link_options(test_start PRIVATE -Wl,--wrap=transport_dial,--wrap=cn_core_new,--wrap=node_loop)
 catena_unit_test(test_corrupt_restart LIBS catena_node_io catena_test_files)
 catena_unit_test(test_corruption LIBS catena_node_io catena_chain_set_aside catena_test_files)
 catena_unit_test(test_scrub_codec LIBS catena_node_parts)

@@ -260,11 +260,23 @@ static void wait_until_clients_hear(const char *words, bool is_wanted)
     transport_free(client.transport);
 }
 
+/* A supervisor's hello is that of its dead worker. Returns when the master has read the notice. */
+static struct peer send_death_notice(uint32_t node)
+{
+    const struct wire_message notice = {.type = WIRE_OBITUARY,
+                                        .u.obituary = {.request = 1, .node = node}};
+    struct peer supervisor = connect_as(WIRE_ROLE_NODE, node);
+    (void)transport_post(supervisor.transport, supervisor.conn, &notice);
+    struct wire_message reply = ask(&supervisor, &(struct wire_message){.type = WIRE_WATCH});
+    ck_assert_int_eq(reply.type, WIRE_REFUSED);
+    wire_message_release(&reply);
+    return supervisor;
+}
+
 /* All nodes send heartbeats until the restore ends. */
-static enum err restore_with_all_nodes(void)
+static enum err finish_with_all_nodes(void)
 {
     struct peer nodes[OLD_NODES];
-    start_master();
     for (uint32_t i = 0; i < OLD_NODES; i++)
         nodes[i] = connect_as(WIRE_ROLE_NODE, i + 1);
     while (nodes[0].conn != 0) {
@@ -275,6 +287,12 @@ static enum err restore_with_all_nodes(void)
     for (uint32_t i = 0; i < OLD_NODES; i++)
         transport_free(nodes[i].transport);
     return join_master();
+}
+
+static enum err restore_with_all_nodes(void)
+{
+    start_master();
+    return finish_with_all_nodes();
 }
 
 START_TEST(a_state_that_cannot_be_used_ends_the_restore_before_it_listens)
@@ -346,6 +364,33 @@ START_TEST(a_node_that_is_connected_and_silent_ends_the_restore)
 }
 END_TEST
 
+START_TEST(the_supervisor_of_a_dead_node_does_not_end_the_restore)
+{
+    set_up();
+    start_master();
+    struct peer supervisor = send_death_notice(OLD_NODES + 1);
+    ck_assert_msg(finish_with_all_nodes() == ERR_OK, "%s", text);
+    transport_free(supervisor.transport);
+    tear_down();
+}
+END_TEST
+
+START_TEST(a_death_notice_does_not_hide_a_worker_that_is_connected_and_silent)
+{
+    set_up();
+    start_master();
+    struct peer node = connect_as(WIRE_ROLE_NODE, 2);
+    beat(&node);
+    struct peer supervisor = send_death_notice(2);
+    atomic_fetch_add(&now_us, 10 * SECOND_US);
+    ck_assert_int_eq(join_master(), ERR_EXISTS);
+    assert_says("node 2 is connected, but follows other masters");
+    transport_free(supervisor.transport);
+    transport_free(node.transport);
+    tear_down();
+}
+END_TEST
+
 START_TEST(the_result_is_a_state_at_the_founding_number_and_is_logged)
 {
     struct cm_state *state = NULL;
@@ -403,6 +448,8 @@ SUITE_MAIN("cm_restore_io", each_kind_of_unusable_file_has_its_own_error,
            an_address_that_is_taken_is_named,
            clients_hear_which_nodes_are_missing_until_the_restore_is_stopped,
            a_node_that_is_connected_and_silent_ends_the_restore,
+           the_supervisor_of_a_dead_node_does_not_end_the_restore,
+           a_death_notice_does_not_hide_a_worker_that_is_connected_and_silent,
            the_result_is_a_state_at_the_founding_number_and_is_logged,
            what_is_taken_from_the_backup_alone_is_logged_for_review,
            a_result_that_is_inconsistent_is_refused_and_not_logged_as_restored)
