@@ -39,6 +39,7 @@ static struct {
     uint32_t chain_count;
     struct plan_row rows[SIM_CHAINS_MAX];
     struct order implied;
+    uint64_t image_us[SIM_NODES_MAX + 1]; /* when the image of each node's disk was taken */
 } all;
 
 void orders_init(struct world *world)
@@ -229,7 +230,8 @@ void orders_observe_batch(const struct sim_process *node, const struct kv_batch 
         if (!cn_core_view(sim_node_core(node), chain, &view) || view.role == CN_ROLE_NONE)
             continue;
         end_order(node, (struct wire_retired){WIRE_RETIRED_REPLICA, chain, 0, view.epoch});
-        remember(key_of(OF_ROLE, uuid_tag(&node->hello.disk), chain, 0, 0), 0, (struct order){0});
+        remember(key_of(OF_ROLE, uuid_tag(&node->hello.disk), chain, 0, 0), 0,
+                 (struct order){all.world->now_us, 0});
     }
 }
 
@@ -237,6 +239,21 @@ void orders_note_discard(const struct sim_process *node, uint32_t number)
 {
     remember(key_of(OF_DISCARD, uuid_tag(&node->hello.disk), number, 0, 0), 0,
              (struct order){all.world->now_us, 0});
+}
+
+void orders_note_image(const struct sim_process *node)
+{
+    all.image_us[node->id] = all.world->now_us;
+}
+
+void orders_note_image_restored(const struct sim_process *node)
+{
+    for (uint32_t chain = 0; chain < SIM_CHAINS_MAX; chain++) {
+        uint64_t key = key_of(OF_ROLE, uuid_tag(&node->hello.disk), chain, 0, 0);
+        const struct order *first = find(key);
+        if (first != NULL && first->proposed_us >= all.image_us[node->id])
+            mem_free(map_remove(&all.entries, key));
+    }
 }
 
 /* ---- questions ---- */

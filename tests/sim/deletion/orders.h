@@ -20,6 +20,10 @@ void orders_observe_master(const struct server *server);
 void orders_observe_batch(const struct sim_process *node, const struct kv_batch *batch);
 /* An operator has told the node to discard this set-aside copy. */
 void orders_note_discard(const struct sim_process *node, uint32_t number);
+/* An image of the node's disk is taken, or put back. The disk then has no trace of the roles that
+ * it first took in between. */
+void orders_note_image(const struct sim_process *node);
+void orders_note_image_restored(const struct sim_process *node);
 
 /* The newest committed configuration, also while the masters have no leader. NULL: there is no such
  * chain. */
@@ -34,7 +38,8 @@ uint32_t orders_ancestor(uint32_t heir, uint32_t splits);
 uint32_t orders_chain_of_stripe(const struct wire_stripe *stripe);
 /* Whether a record of this bucket and key belongs to the chain now. */
 bool orders_has_record(uint32_t chain, uint64_t bucket, struct slice key);
-/* Whether the node has ever stored an entry of the chain on its present disk. */
+/* Whether the node has ever stored an entry of the chain on its present disk, unless the disk went
+ * back to before the first one. */
 bool orders_had_role(const struct sim_process *node, uint32_t chain);
 
 /* Each of these returns NULL if there is no such order. The pointer is valid until the next call.
