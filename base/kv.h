@@ -83,6 +83,11 @@ struct kv_ops {
                                          struct slice to);
     /* What the last iterator_next has left out; nothing if the iterator reads whole values. */
     struct kv_rest (*iterator_rest)(struct kv_iterator *iterator);
+    /* Whether [from, to) has a record, by a seek backwards from `to`, which is not empty. So it
+     * does not depend on how far a walk comes. Reads no value. Errors as iterator_err. NULL in a
+     * store that must not wait, and in others that serve only the reads of clients. */
+    enum err (*has_last)(void *context, unsigned family, struct slice from, struct slice to,
+                         bool *ret_has);
     /* Visits the next few keys, and waits for the disk. False: the walk is at its end. It leaves
      * out what it cannot read. NULL: the store has no value log. */
     bool (*walk_log)(void *context, struct kv_log_walk *walk);

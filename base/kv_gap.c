@@ -121,26 +121,8 @@ enum err kv_gap_end(const struct kv *kv, unsigned family, struct slice from, str
 
 bool kv_gap_is_hidden(const struct kv *kv, unsigned family, struct slice from, struct slice to)
 {
-    struct kv_iterator *walk = kv_iterate_keys(kv, family, from, slice_of(NULL, 0));
-    struct slice key;
-    struct slice value;
-    bool has_next = kv_iterator_next(kv, walk, &key, &value);
-    bool is_hidden = has_next && slice_compare(key, to) < 0;
-    uint8_t probe[KV_GAP_PROBED_BYTES];
-    size_t length = from.length < sizeof probe ? from.length : sizeof probe;
-    if (length > 0)
-        memcpy(probe, from.data, length);
-    /* Each prefix of `from` with each higher last byte, in ascending order. */
-    while (!has_next && length > 0 && kv_iterator_err(kv, walk) == ERR_OK) {
-        if (++probe[length - 1] == 0) {
-            length--;
-            continue;
-        }
-        if (slice_compare(slice_of(probe, length), to) > 0)
-            break;
-        kv->ops->iterator_seek(walk, slice_of(probe, length));
-        is_hidden = has_next = kv_iterator_next(kv, walk, &key, &value);
-    }
-    kv->ops->iterator_free(walk);
-    return is_hidden;
+    PRE(to.length > 0);
+    bool has_record = false;
+    enum err err = kv_note_err(kv, kv->ops->has_last(kv->context, family, from, to, &has_record));
+    return err == ERR_OK && has_record;
 }

@@ -6,7 +6,7 @@
 
 #include "base/kv.h"
 
-enum { KV_GAP_KEY_BYTES = 1280, KV_GAP_BLOCKS_MAX = 256, KV_GAP_PROBED_BYTES = 48 };
+enum { KV_GAP_KEY_BYTES = 1280, KV_GAP_BLOCKS_MAX = 256 };
 
 struct kv_gap_key {
     uint8_t bytes[KV_GAP_KEY_BYTES];
@@ -26,11 +26,9 @@ enum err kv_gap_end(const struct kv *kv, unsigned family, struct slice from, str
                     struct kv_gap_key *ret_end);
 
 /* A walk up to `to`, which is not empty, has ended without an error and has no record from `from`
- * on. Returns whether the store shows that it ended early: a walk from `from` without an upper
- * bound finds nothing, but one from a higher key does. This takes one seek if the family has a
- * record from `to` on, and the answer is then certain. Otherwise it takes up to 255 seeks for each
- * of the first KV_GAP_PROBED_BYTES bytes of `from`, and misses hidden records that all leave `from`
- * with the same byte. A read that fails gives false, and is noted in the store's `failure`. */
+ * on. Returns whether it ended early: a seek backwards from `to` finds such a record. A corrupt
+ * block gives false, because it may lie below `from`. A read that fails gives false too, and is
+ * noted in the store's `failure`. */
 bool kv_gap_is_hidden(const struct kv *kv, unsigned family, struct slice from, struct slice to);
 
 static inline struct slice kv_gap_key_slice(const struct kv_gap_key *key)

@@ -254,6 +254,22 @@ static void store_ops_iterator_free(struct kv_iterator *iterator)
     mem_free(iterator);
 }
 
+static enum err has_last(struct kv_store *store, const struct kv_journal_view *view,
+                         unsigned family, struct slice from, struct slice to, bool *ret_has)
+{
+    PRE(family < store->family_count);
+    struct kv_walk walk;
+    kv_walk_begin(&walk, store->journal, view, family, from, to, false);
+    *ret_has = kv_walk_has_last(&walk, from);
+    return kv_walk_close(&walk, ERR_IO, NULL, 0);
+}
+
+static enum err store_ops_has_last(void *context, unsigned family, struct slice from,
+                                   struct slice to, bool *ret_has)
+{
+    return has_last(context, NULL, family, from, to, ret_has);
+}
+
 static bool store_ops_walk_log(void *context, struct kv_log_walk *walk)
 {
     struct kv_store *store = context;
@@ -273,6 +289,7 @@ static const struct kv_ops store_ops = {
     .get_head = store_ops_get_head,
     .iterate_heads = store_ops_iterate_heads,
     .iterator_rest = store_ops_rest,
+    .has_last = store_ops_has_last,
     .walk_log = store_ops_walk_log,
 };
 
@@ -331,7 +348,15 @@ static struct kv_iterator *view_ops_iterate_heads(void *context, unsigned family
     return iterate(view->store, &view->records, family, from, to, false);
 }
 
+static enum err view_ops_has_last(void *context, unsigned family, struct slice from,
+                                  struct slice to, bool *ret_has)
+{
+    struct kv_store_view *view = context;
+    return has_last(view->store, &view->records, family, from, to, ret_has);
+}
+
 static const struct kv_ops view_ops = {
+    .has_last = view_ops_has_last,
     .get_head = view_ops_get_head,
     .iterate_heads = view_ops_iterate_heads,
     .iterator_rest = store_ops_rest,

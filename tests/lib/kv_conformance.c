@@ -428,6 +428,20 @@ static void model_step(struct prng *prng, struct kv_batch *batch)
     }
 }
 
+static void model_compare_last(unsigned family, unsigned from, unsigned to)
+{
+    bool expected = false;
+    for (unsigned i = from; i < to && i < MODEL_KEYS; i++)
+        expected = expected || model[family][i].present;
+    char array[16];
+    char end[16];
+    bool has = !expected;
+    ck_assert_int_eq(
+        kv.ops->has_last(kv.context, family, model_key(from, array), model_key(to, end), &has),
+        ERR_OK);
+    ck_assert_int_eq(has, expected);
+}
+
 static void model_compare(struct prng *prng)
 {
     unsigned family = (unsigned)prng_below(prng, KV_CONFORMANCE_FAMILIES);
@@ -455,6 +469,8 @@ static void model_compare(struct prng *prng)
     }
     ck_assert(!kv.ops->iterator_next(iterator, &key, &value));
     kv.ops->iterator_free(iterator);
+    for (unsigned i = from; i <= to && i < MODEL_KEYS; i++)
+        model_compare_last(family, i, to);
 }
 
 START_TEST(random_batches_match_the_model)

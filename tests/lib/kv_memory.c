@@ -239,7 +239,21 @@ static void memory_iterator_free(struct kv_iterator *iterator)
     mem_free(iterator);
 }
 
+static enum err memory_has_last(void *context, unsigned family, struct slice from, struct slice to,
+                                bool *ret_has)
+{
+    struct kv_memory *store = context;
+    PRE(family < store->families);
+    store->scans++;
+    struct kv_cursor cursor;
+    kv_cursor_seek(&cursor, visible(store)->trees[family], from);
+    const struct kv_row *row = kv_cursor_next(&cursor);
+    *ret_has = row != NULL && slice_compare(kv_row_key(row), to) < 0;
+    return ERR_OK;
+}
+
 static const struct kv_ops memory_ops = {
+    .has_last = memory_has_last,
     .get = memory_get,
     .iterate = memory_iterate,
     .iterator_next = memory_next,

@@ -73,8 +73,8 @@ uint64_t kv_memory_seeks(const struct kv_memory *store);
 uint64_t kv_memory_changes(const struct kv_memory *store);
 /* A table that cannot be read: from now on a walk over the family that comes from before `key` ends
  * in front of it, with `err`; or with ERR_OK, as if there were no more rows (what a store does that
- * takes a read error for the end). Walks that begin behind the key, and gets, are not touched. One
- * for each family, until mended or wiped. */
+ * takes a read error for the end). Walks that begin behind the key, gets and has_last are not
+ * touched. One for each family, until mended or wiped. */
 void kv_memory_cut(struct kv_memory *store, unsigned family, struct slice key, enum err err);
 void kv_memory_mend(struct kv_memory *store);
 /* Walks that ended so. */

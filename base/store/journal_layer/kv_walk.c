@@ -120,6 +120,34 @@ bool kv_walk_next(struct kv_walk *walk, struct slice *ret_key, struct slice *ret
     }
 }
 
+/* The first row in memory from `key` on. */
+static const struct kv_row *find_in_memory(struct kv_walk *walk, struct slice key)
+{
+    if (walk->memory != NULL)
+        walk->at = kv_rows_list_find(walk->memory, walk->family, key);
+    return row_in_memory(walk);
+}
+
+bool kv_walk_has_last(struct kv_walk *walk, struct slice from)
+{
+    const struct kv_row *row = find_in_memory(walk, from);
+    while (row != NULL && row->is_deleted) {
+        walk->at++;
+        row = row_in_memory(walk);
+    }
+    if (row != NULL)
+        return true;
+    while (walk->has_cursor && kv_rocksdb_cursor_previous(&walk->cursor)) {
+        struct slice key = kv_rocksdb_cursor_key(&walk->cursor);
+        if (slice_compare(key, from) < 0)
+            break;
+        row = find_in_memory(walk, key);
+        if (row == NULL || !slice_equal(kv_row_key(row), key))
+            return true;
+    }
+    return false;
+}
+
 enum err kv_walk_err(const struct kv_walk *walk, enum err fallback, char *ret_text,
                      size_t text_size)
 {

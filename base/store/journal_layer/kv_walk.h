@@ -39,6 +39,9 @@ void kv_walk_begin(struct kv_walk *walk, struct kv_journal *journal,
                    const struct kv_journal_view *view, unsigned family, struct slice from,
                    struct slice to, bool fill_cache);
 void kv_walk_seek(struct kv_walk *walk, struct slice key);
+/* In place of seek and next: whether there is a record from `from` on. RocksDB is asked backwards
+ * from the upper bound. False after an error. */
+bool kv_walk_has_last(struct kv_walk *walk, struct slice from);
 enum err kv_walk_err(const struct kv_walk *walk, enum err fallback, char *ret_text,
                      size_t text_size);
 void kv_walk_end(struct kv_walk *walk);

@@ -106,12 +106,11 @@ static void seek(rocksdb_iterator_t *records, struct slice key)
 
 /* An iterator keeps the error of a file that it could not open, so only a new one tries again. */
 static void renew(const struct kv_rocksdb_cursor *cursor, rocksdb_iterator_t **records,
-                  const rocksdb_readoptions_t *options, struct slice key)
+                  const rocksdb_readoptions_t *options)
 {
     rocksdb_iter_destroy(*records);
     *records = rocksdb_create_iterator_cf(cursor->db->handle, options,
                                           cursor->db->families[cursor->family]);
-    seek(*records, key);
 }
 
 void kv_rocksdb_cursor_seek(struct kv_rocksdb_cursor *cursor, struct slice key)
@@ -125,9 +124,12 @@ void kv_rocksdb_cursor_seek(struct kv_rocksdb_cursor *cursor, struct slice key)
     unsigned attempt = 0;
     while (is_first && kv_rocksdb_cursor_err(cursor, ERR_IO, NULL, 0) == ERR_SHORTAGE &&
            disk_read_wait(&attempt)) {
-        renew(cursor, &cursor->records, cursor->options, key);
-        if (cursor->follower != NULL)
-            renew(cursor, &cursor->follower, cursor->follower_options, key);
+        renew(cursor, &cursor->records, cursor->options);
+        seek(cursor->records, key);
+        if (cursor->follower != NULL) {
+            renew(cursor, &cursor->follower, cursor->follower_options);
+            seek(cursor->follower, key);
+        }
     }
 }
 
@@ -138,6 +140,23 @@ void kv_rocksdb_cursor_next(struct kv_rocksdb_cursor *cursor)
     uint64_t before = begin_move();
     rocksdb_iter_next(cursor->records);
     count_move(cursor, before);
+}
+
+bool kv_rocksdb_cursor_previous(struct kv_rocksdb_cursor *cursor)
+{
+    if (cursor->moves++ > 0) {
+        PRE(rocksdb_iter_valid(cursor->records));
+        rocksdb_iter_prev(cursor->records);
+        return rocksdb_iter_valid(cursor->records);
+    }
+    rocksdb_iter_seek_to_last(cursor->records);
+    unsigned attempt = 0;
+    while (kv_rocksdb_cursor_err(cursor, ERR_IO, NULL, 0) == ERR_SHORTAGE &&
+           disk_read_wait(&attempt)) {
+        renew(cursor, &cursor->records, cursor->options);
+        rocksdb_iter_seek_to_last(cursor->records);
+    }
+    return rocksdb_iter_valid(cursor->records);
 }
 
 static struct slice key_at(const rocksdb_iterator_t *records)

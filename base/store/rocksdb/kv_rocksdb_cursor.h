@@ -34,6 +34,9 @@ void kv_rocksdb_cursor_close(struct kv_rocksdb_cursor *cursor);
 void kv_rocksdb_cursor_seek(struct kv_rocksdb_cursor *cursor, struct slice key);
 /* Goes to the next record; does nothing at the end. */
 void kv_rocksdb_cursor_next(struct kv_rocksdb_cursor *cursor);
+/* In place of all other moves: goes to the last record, and with each further call to the one
+ * before. False if there is none, and after an error. */
+bool kv_rocksdb_cursor_previous(struct kv_rocksdb_cursor *cursor);
 /* False at the end, and after an error. */
 bool kv_rocksdb_cursor_has_record(struct kv_rocksdb_cursor *cursor);
 /* Of that record; valid until the cursor moves. */

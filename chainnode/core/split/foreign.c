@@ -1,6 +1,7 @@
 #include "chainnode/core/split/foreign.h"
 
 #include "base/bytes.h"
+#include "base/kv_gap.h"
 #include "chainnode/core/format/rows_codec.h"
 #include "chainnode/core/format/rows_multi.h"
 #include "chainnode/core/format/rows_sum.h"
@@ -232,6 +233,12 @@ static bool look(struct cn_core *core, struct cn_chain *chain, enum err *err)
     }
     bool is_end = seen < ROWS_AT_ONCE && deleted < DELETED_AT_ONCE && cn_may_admit_own(chain);
     *err = kv_scan_end(&rows);
+    if (is_end && *err == ERR_OK && chain->content.is_relative) {
+        struct kv_gap_key next;
+        kv_gap_key_after(cn_key_slice(&prune->cursor), &next);
+        if (kv_gap_is_hidden(&core->kv, family, kv_gap_key_slice(&next), cn_key_slice(&end)))
+            prune->has_skipped = true;
+    }
     return !is_end;
 }
 
@@ -241,8 +248,8 @@ static bool look(struct cn_core *core, struct cn_chain *chain, enum err *err)
 static bool has_seen_all(const struct cn_prune *prune, struct cn_chain *chain)
 {
     uint64_t changes = chain->applied.lsn - prune->begun_lsn;
-    if (chain->content.is_relative)
-        return true;
+    if (prune->has_skipped || chain->content.is_relative)
+        return !prune->has_skipped;
     return prune->seen + changes >= chain->content.sum.rows &&
            (changes == 0 || ++chain->prune_tries >= TRIES);
 }

@@ -202,7 +202,7 @@ START_TEST(a_key_is_not_called_absent_before_its_object_is_mended)
 END_TEST
 
 /* R64. A resync would leave out objects that were written after the restart. */
-START_TEST(a_scan_that_ends_early_does_not_become_the_replica_checksum)
+static void assert_short_scan_is_noticed(const char *first_hidden)
 {
     reconfigure("1");
     put("a", "1");
@@ -210,7 +210,7 @@ START_TEST(a_scan_that_ends_early_does_not_become_the_replica_checksum)
     restart_from_half_a_resync(WORLD_BUCKET);
     put("b", "2");
     put("c", "2");
-    struct cn_key hidden = cn_key_object(0, WORLD_BUCKET, slice_of_text("b"));
+    struct cn_key hidden = cn_key_object(0, WORLD_BUCKET, slice_of_text(first_hidden));
     kv_memory_cut(world->nodes[2].store, CN_FAMILY_OBJECTS, cn_key_slice(&hidden), ERR_OK);
     world_crash(world, 2, SIZE_MAX);
     world_restart(world, 2);
@@ -226,6 +226,23 @@ START_TEST(a_scan_that_ends_early_does_not_become_the_replica_checksum)
     ck_assert(world->rows[0].is_synced);
     ck_assert_uint_eq(world_rows(world, 3, CN_FAMILY_OBJECTS, 0),
                       world_rows(world, 2, CN_FAMILY_OBJECTS, 0));
+}
+
+START_TEST(a_scan_that_ends_early_does_not_become_the_replica_checksum)
+{
+    assert_short_scan_is_noticed("b");
+}
+END_TEST
+
+START_TEST(a_scan_that_skips_every_record_does_not_become_the_replica_checksum)
+{
+    assert_short_scan_is_noticed("a");
+}
+END_TEST
+
+START_TEST(a_scan_that_skips_the_last_record_does_not_become_the_replica_checksum)
+{
+    assert_short_scan_is_noticed("c");
 }
 END_TEST
 
@@ -488,6 +505,8 @@ int main(void)
         no_snapshot_is_cut_before_the_records_agree,
         a_key_is_not_called_absent_before_its_object_is_mended,
         a_scan_that_ends_early_does_not_become_the_replica_checksum,
+        a_scan_that_skips_every_record_does_not_become_the_replica_checksum,
+        a_scan_that_skips_the_last_record_does_not_become_the_replica_checksum,
         a_node_that_misses_the_epoch_of_its_restart_gives_up_its_lost_records,
         a_restart_that_a_restore_has_recorded_gives_up_nothing,
         a_snapshot_whose_position_the_new_history_uses_again_stays_damaged,

@@ -97,6 +97,22 @@ START_TEST(a_parent_that_restarts_from_an_interrupted_resync_deletes_its_leftove
 }
 END_TEST
 
+/* Such a parent has no replica checksum that would show that its walk was short (R64). */
+START_TEST(an_incomplete_parent_deletes_the_leftovers_that_a_scan_has_skipped)
+{
+    miss_split();
+    replicate_child();
+    world_advance(world, PRUNE_US);
+    begin_resync(3);
+    (void)hide_in_parent(3, ERR_OK);
+    restart_from(0, 3);
+    world_advance(world, PRUNE_US);
+    kv_memory_mend(world->nodes[3].store);
+    world_advance(world, 10 * PRUNE_US);
+    ck_assert_uint_eq(world_rows(world, 3, CN_FAMILY_OBJECTS, 0), KEYS - keys_of_child());
+}
+END_TEST
+
 /* Node 3 is to replace a replica of the child. The parent on node 1 has no leftovers. */
 static void interrupt_move_of_child(void)
 {
@@ -455,6 +471,7 @@ int main(void)
         setting_the_parent_aside_keeps_the_keys_of_an_under_replicated_child,
         the_keys_of_a_fully_replicated_child_are_not_copied,
         a_parent_that_restarts_from_an_interrupted_resync_deletes_its_leftovers,
+        an_incomplete_parent_deletes_the_leftovers_that_a_scan_has_skipped,
         an_interrupted_move_of_the_child_keeps_the_keys_from_the_parent,
         the_keys_from_the_parent_are_set_aside_after_an_interrupted_move_of_the_child,
         a_prepared_child_that_is_behind_its_parent_gives_a_restart_no_position,

@@ -73,6 +73,16 @@ static enum err get_head(void *context, unsigned family, struct slice key, struc
                                                        ret_rest);
 }
 
+static enum err has_last(void *context, unsigned family, struct slice from, struct slice to,
+                         bool *ret_has)
+{
+    const struct fault_reader *reader = context;
+    enum err err = inject(reader, family, from, &to);
+    return err != ERR_OK
+               ? err
+               : reader->inner.ops->has_last(reader->inner.context, family, from, to, ret_has);
+}
+
 static struct kv_iterator *open_walk(const struct fault_reader *reader, unsigned family,
                                      struct slice from, struct slice to, struct kv_iterator *inner)
 {
@@ -160,6 +170,7 @@ struct kv fault_reader_init(struct fault_reader *reader, const struct sim_proces
 {
     static const struct kv_ops ops = {.get = get,
                                       .get_head = get_head,
+                                      .has_last = has_last,
                                       .iterate = iterate,
                                       .iterate_keys = iterate_keys,
                                       .iterate_heads = iterate_heads,

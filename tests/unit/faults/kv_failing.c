@@ -23,6 +23,17 @@ static enum err failing_get(void *context, unsigned family, struct slice key,
     return kv_get(&failing->inner, family, key, ret_value);
 }
 
+static enum err failing_has_last(void *context, unsigned family, struct slice from, struct slice to,
+                                 bool *ret_has)
+{
+    struct kv_failing *failing = context;
+    if (fails(failing)) {
+        failing->has_failed = true;
+        return failing->err;
+    }
+    return failing->inner.ops->has_last(failing->inner.context, family, from, to, ret_has);
+}
+
 static struct kv_iterator *failing_iterate(void *context, unsigned family, struct slice from,
                                            struct slice to)
 {
@@ -66,6 +77,7 @@ static void failing_free(struct kv_iterator *iterator)
 
 static const struct kv_ops failing_ops = {
     .get = failing_get,
+    .has_last = failing_has_last,
     .iterate = failing_iterate,
     .iterator_next = failing_next,
     .iterator_seek = failing_seek,

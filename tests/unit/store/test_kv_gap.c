@@ -113,4 +113,29 @@ START_TEST(records_between_corrupt_blocks_are_found)
 }
 END_TEST
 
-SUITE_MAIN("kv_gap", records_between_corrupt_blocks_are_found)
+START_TEST(a_seek_backwards_finds_the_records_that_a_walk_has_not_reached)
+{
+    char path[256] = "";
+    char name[64];
+    char end[64];
+    new_directory();
+    make_table(path);
+    struct kv_store *store = open_store();
+    struct kv_store_view *view = kv_store_view_open(store, true);
+    for (unsigned i = 0; i < 2 * RECORDS; i++) {
+        const struct kv kv = i % 2 == 0 ? kv_store_interface(store) : kv_store_view_interface(view);
+        struct slice key = name_of(i / 2, name);
+        struct slice to = name_of(i / 2 + 1, end);
+        struct kv_gap_key next;
+        kv_gap_key_after(key, &next);
+        ck_assert(kv_gap_is_hidden(&kv, PLAIN, key, to));
+        ck_assert(!kv_gap_is_hidden(&kv, PLAIN, kv_gap_key_slice(&next), to));
+    }
+    kv_store_view_close(view);
+    kv_store_close(store);
+    remove_directory();
+}
+END_TEST
+
+SUITE_MAIN("kv_gap", records_between_corrupt_blocks_are_found,
+           a_seek_backwards_finds_the_records_that_a_walk_has_not_reached)
