@@ -41,10 +41,9 @@ enum err cn_attempt_find(const struct kv *kv, enum cn_coding_kind kind, struct c
     return ERR_OK;
 }
 
-static bool may_have(const struct kv *kv, enum cn_coding_kind kind, uint32_t chain,
-                     struct id128 upload)
+static bool may_have(const struct kv *kv, enum cn_coding_kind kind, struct cn_chunk_name from)
 {
-    struct kv_scan scan = cn_attempts_scan(kv, kind, (struct cn_chunk_name){chain, upload, 0});
+    struct kv_scan scan = cn_attempts_scan(kv, kind, from);
     bool is_found = kv_scan_next(&scan);
     return kv_scan_end(&scan) != ERR_OK || is_found;
 }
@@ -75,12 +74,13 @@ static bool has_count(const struct kv *kv, uint32_t chain, enum cn_coding_kind k
 
 /* A store can end a scan early without an error. One that works reaches the PASS record at least.
  */
-static bool may_be_coded(const struct kv *kv, uint32_t chain, struct id128 upload)
+bool cn_may_have_coded_run(const struct kv *kv, struct cn_chunk_name name)
 {
+    uint32_t chain = name.chain;
     /* If the counts say that no CODED record is left, that scan would pass all their tombstones. */
     if (has_count(kv, chain, CN_CODING_PASS) && !has_count(kv, chain, CN_CODING_CODED))
-        return may_have(kv, CN_CODING_CODED, chain, upload);
-    struct cn_attempt attempt = {.upload = upload};
+        return may_have(kv, CN_CODING_CODED, name);
+    struct cn_attempt attempt = {.upload = name.upload, .end = name.index + 1};
     struct cn_key from = cn_key_attempt(chain, CN_CODING_CODED, &attempt);
     struct cn_key to = cn_key_coding(chain, CN_CODING_PASS + 1);
     struct kv_scan scan =
@@ -88,7 +88,7 @@ static bool may_be_coded(const struct kv *kv, uint32_t chain, struct id128 uploa
     struct origin version;
     bool is_possible =
         kv_scan_next(&scan)
-            ? cn_attempt_key_decode(scan.key, &attempt) && id128_equal(attempt.upload, upload)
+            ? cn_attempt_key_decode(scan.key, &attempt) && id128_equal(attempt.upload, name.upload)
             : version_of(kv, cn_key_pass(chain), &version) != ERR_NOT_FOUND;
     return kv_scan_end(&scan) != ERR_OK || is_possible;
 }
@@ -103,14 +103,15 @@ bool cn_has_decoded_since(const struct kv *kv, uint32_t chain, struct origin pos
 /* In the order in which an attempt moves, because batches are stored meanwhile. */
 bool cn_upload_has_attempts(const struct kv *kv, uint32_t chain, struct id128 upload)
 {
-    return may_have(kv, CN_CODING_BEGUN, chain, upload) || may_be_coded(kv, chain, upload);
+    const struct cn_chunk_name first = {chain, upload, 0};
+    return may_have(kv, CN_CODING_BEGUN, first) || cn_may_have_coded_run(kv, first);
 }
 
 bool cn_references_are_coded(const struct kv *kv, uint32_t chain, struct cn_references references)
 {
     struct cn_reference reference;
     while (cn_references_next(&references, &reference))
-        if (may_have(kv, CN_CODING_CODED, chain, reference.upload))
+        if (may_have(kv, CN_CODING_CODED, (struct cn_chunk_name){chain, reference.upload, 0}))
             return true;
     return false;
 }

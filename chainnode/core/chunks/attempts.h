@@ -22,6 +22,10 @@ bool cn_attempts_next(struct kv_scan *scan, struct cn_attempt *ret_attempt);
 enum err cn_attempt_find(const struct kv *kv, enum cn_coding_kind kind, struct cn_chunk_name from,
                          struct cn_attempt_record *ret_record);
 
+/* Whether the upload has a CODED record whose run ends after the chunk. Also true if the store
+ * cannot read that record or may hide it, so only this shows that there is none (R97). */
+bool cn_may_have_coded_run(const struct kv *kv, struct cn_chunk_name name);
+
 /* These three are also true if a record cannot be read. */
 bool cn_has_decoded_since(const struct kv *kv, uint32_t chain, struct origin position);
 bool cn_upload_has_attempts(const struct kv *kv, uint32_t chain, struct id128 upload);

@@ -48,6 +48,18 @@ static const struct cn_bucket *next_bucket(const struct cn_core *core, uint64_t 
     return next;
 }
 
+static bool may_be_coded(const struct cn_core *core, const struct cn_chain *chain,
+                         const struct cn_object_state *state)
+{
+    struct cn_references references = cn_references_of_value(state);
+    struct cn_reference reference;
+    while (cn_references_next(&references, &reference))
+        if (cn_may_have_coded_run(&core->kv,
+                                  (struct cn_chunk_name){chain->id, reference.upload, 0}))
+            return true;
+    return false;
+}
+
 static enum err visit(struct cn_core *core, struct cn_chain *chain,
                       const struct wire_coding_policy *policy, const struct kv_scan *records)
 {
@@ -60,9 +72,8 @@ static enum err visit(struct cn_core *core, struct cn_chain *chain,
                     cn_has_key(core, chain, key.bucket, key.name);
     core->coder->work += is_owner ? CN_SEEK_WORK + state.part_count : 1;
     /* After a restart, stubs may have no record (R64), and only a task looks at the chunks. */
-    if (is_owner &&
-        ((policy->k != 0 && state.size >= policy->min_bytes) || chain->row.restarts_count > 0 ||
-         cn_references_are_coded(&core->kv, chain->id, cn_references_of_value(&state)))) {
+    if (is_owner && ((policy->k != 0 && state.size >= policy->min_bytes) ||
+                     chain->row.restarts_count > 0 || may_be_coded(core, chain, &state))) {
         struct cn_value value = cn_value_of(&state, state.meta);
         struct cn_queueing queueing = cn_queueing_of_value(
             core, key.bucket, key.name, &value, buf_slice(state.payload), state.mtime_ms);

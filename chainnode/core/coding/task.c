@@ -64,6 +64,12 @@ static void plan_coded(struct cn_core *core, struct cn_coding_task *task,
         skip_to(task, attempt->end);
 }
 
+static void skip_until_verified(struct cn_core *core, struct cn_coding_task *task)
+{
+    cn_proof_want(core, task->chain);
+    skip_to(task, task->span.end);
+}
+
 /* A stub without a record: the store hides that record, or an operator has given it up (R64). */
 static void plan_orphan(struct cn_core *core, struct cn_coding_task *task,
                         const struct wire_stub *stub)
@@ -82,12 +88,10 @@ static void plan_orphan(struct cn_core *core, struct cn_coding_task *task,
                     .owner = stripe->owner},
         .value.items = wire_stub_encode(stub, bytes),
     };
-    if (cn_is_restarted_since(task->chain, stripe->attempt)) {
+    if (cn_is_restarted_since(task->chain, stripe->attempt))
         plan_coded(core, task, &coded);
-        return;
-    }
-    cn_proof_want(core, task->chain);
-    skip_to(task, task->span.end);
+    else
+        skip_until_verified(core, task);
 }
 
 /* The end of the run of replicated chunks that begins the span, at most `limit`. */
@@ -163,6 +167,8 @@ static void plan(struct cn_core *core, struct cn_coding_task *task)
         plan_coded(core, task, &coded);
     else if (err == ERR_OK && coded.attempt.first < span->end)
         plan_replicated(core, task, coded.attempt.first);
+    else if (err == ERR_NOT_FOUND && cn_may_have_coded_run(&core->kv, next_chunk(task)))
+        skip_until_verified(core, task);
     else if (err == ERR_OK || err == ERR_NOT_FOUND)
         plan_replicated(core, task, span->end);
     else

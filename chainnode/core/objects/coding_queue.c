@@ -46,13 +46,14 @@ bool cn_queueing_of_put(const struct cn_core *core, const struct cn_admission *a
     const struct cn_update *update = &admission->update;
     struct wire_coding_policy policy = cn_coding_policy(core, update->bucket);
     bool is_wanted = policy.k != 0 && update->put.value.size >= policy.min_bytes;
-    /* If a failover lost an earlier completion, the parts were coded where no pass looks. */
-    bool may_be_coded = admission->change == WIRE_CHANGE_COMPLETED && policy.version != 0 &&
-                        core->groups.by_id.count > 0;
+    /* If a failover lost an earlier completion, the parts were coded where no pass looks. A restore
+     * may move chunks behind a pass (R178), also coded ones that the policy no longer covers. */
+    bool may_be_coded =
+        (admission->change == WIRE_CHANGE_COMPLETED || cn_update_takes_over(update)) &&
+        policy.version != 0 && core->groups.by_id.count > 0;
     if (!(is_wanted || may_be_coded) || update->outcome != ERR_OK || admission->has_no_effect ||
         admission->change == WIRE_CHANGE_RESTAMPED || admission->change == WIRE_CHANGE_PROTECTED)
         return false;
-    /* A restore is queued like new chunks, since it may move them behind a pass (R178). */
     if (PLANTED(R178_NOT_QUEUED) && cn_update_takes_over(update))
         return false;
     *ret_queueing = cn_queueing_of_value(core, update->bucket, update->key, &update->put.value,

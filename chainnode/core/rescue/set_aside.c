@@ -120,8 +120,9 @@ static bool has_bytes_of_run(const struct kv *kv, const struct wire_copy *copy, 
         has_bytes = origin_compare(attempt.begun, copy->restart.position) <= 0 &&
                     (!cn_coding_record_decode(runs.value, &value, NULL) || value.is_decoding ||
                      cn_chunk_form_of(kv, name, &stub) != CN_CHUNK_STUB);
+        name.index = attempt.end;
     }
-    return kv_scan_end(&runs) != ERR_OK || has_bytes;
+    return kv_scan_end(&runs) != ERR_OK || has_bytes || cn_may_have_coded_run(kv, name);
 }
 
 /* The chunks stay only where the chain has their bytes or the same stubs. A record that shows a

@@ -223,6 +223,68 @@ START_TEST(a_pass_that_a_store_cuts_short_is_repeated)
 }
 END_TEST
 
+/* Scans that reach the CODED record of upload 2 end there without an error. */
+static void hide_coded_record(uint32_t node)
+{
+    struct cn_key key =
+        cn_key_attempt(0, CN_CODING_CODED, &(struct cn_attempt){.upload.low = 2, .end = 3});
+    world->are_disks_broken = true;
+    kv_memory_cut(world->nodes[node].store, CN_FAMILY_OBJECTS, cn_key_slice(&key), ERR_OK);
+}
+
+static void show_coded_record(uint32_t node)
+{
+    world_advance(world, 2000000);
+    kv_memory_mend(world->nodes[node].store);
+    scrub(node);
+    come_to_rest();
+}
+
+START_TEST(a_pass_queues_a_small_object_whose_coded_record_is_hidden)
+{
+    put_object("b", 1, 1); /* its record shows that the scan of the objects is complete */
+    put_object("a", 2, 3);
+    come_to_rest();
+    hide_coded_record(1);
+    set_policy((struct wire_coding_policy){.k = 4, .m = 2, .min_bytes = 4 * CHUNK_BYTES});
+    show_coded_record(1);
+    assert_object("a", 2, 3, REPLICATED);
+}
+END_TEST
+
+static bool loses_dead_records(struct world *of, const struct world_message *message, void *context)
+{
+    static bool is_dead;
+    (void)of;
+    (void)context;
+    if (message->from != 1 || message->message.type != WIRE_FORWARD)
+        return true;
+    is_dead = is_dead || message->message.u.forward.bucket == cn_coding_bucket(CN_CODING_DEAD);
+    return !is_dead;
+}
+
+START_TEST(a_decoded_run_is_not_coded_again_while_its_record_is_hidden)
+{
+    put_object("a", 2, 3);
+    come_to_rest();
+    join("4");
+    world->filter = loses_dead_records;
+    set_shape(4, 2);
+    world_advance(world, 2000000);
+    ck_assert_uint_eq(assert_chunk(2, (struct cn_chunk_name){0, {.low = 2}, 2}), REPLICATED);
+    world_crash(world, 1, SIZE_MAX);
+    world->filter = NULL;
+    hide_coded_record(2);
+    reconfigure("234");
+    world_restart(world, 1);
+    push_map();
+    show_coded_record(2);
+    assert_object("a", 2, 3, 4);
+    ck_assert_uint_eq(count_records(2, 0, CN_CODING_CODED), 1);
+    ck_assert_uint_eq(count_fragments(), 18);
+}
+END_TEST
+
 START_TEST(an_object_that_was_written_while_the_queue_was_unreadable_is_coded_later)
 {
     set_policy((struct wire_coding_policy){.k = 2, .m = 1, .after_s = 5});
@@ -619,6 +681,8 @@ int main(void)
         a_chunk_that_the_head_has_lost_is_repaired_and_coded,
         a_purge_does_not_trust_a_scan_that_ends_early,
         a_pass_that_a_store_cuts_short_is_repeated,
+        a_pass_queues_a_small_object_whose_coded_record_is_hidden,
+        a_decoded_run_is_not_coded_again_while_its_record_is_hidden,
         an_object_that_was_written_while_the_queue_was_unreadable_is_coded_later,
         a_head_that_is_being_replaced_admits_no_write_that_it_cannot_queue,
         a_resumed_pass_over_versions_does_not_trust_an_early_end,

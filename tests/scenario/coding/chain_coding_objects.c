@@ -165,6 +165,32 @@ START_TEST(a_pass_does_not_miss_an_object_that_is_restored_behind_it)
 }
 END_TEST
 
+START_TEST(a_pass_does_not_miss_a_small_coded_object_that_is_restored_behind_it)
+{
+    enum { OTHERS = 80 };
+    char key[16];
+    world->are_disks_broken = true; /* only to save the time of checking each step */
+    put_object("a", 1, 1);
+    come_to_rest();
+    uint64_t snapshot = take_snapshot();
+    expect(world_delete(world, 0, "a"), ERR_OK);
+    set_policy((struct wire_coding_policy){.k = 2, .m = 1, .min_bytes = 100});
+    for (unsigned i = 0; i < OTHERS; i++) {
+        put_object(text_format(key, sizeof key, "z%u", i), 2 + i, 2);
+        world->session++;
+        world->seq[0] = 0;
+    }
+    come_to_rest();
+    set_policy((struct wire_coding_policy){.k = 4, .m = 2, .min_bytes = CHUNK_BYTES + 1});
+    world_run(world);
+    size_t queued = count_records(1, 0, CN_CODING_QUEUED);
+    ck_assert(queued > 0 && queued < OTHERS);
+    expect(send_restore("a", snapshot), ERR_OK);
+    come_to_rest();
+    assert_object("a", 1, 1, REPLICATED);
+}
+END_TEST
+
 START_TEST(parts_are_coded_once_their_upload_is_complete)
 {
     expect(world_open(world, 0, "a", 7), ERR_OK);
@@ -385,6 +411,7 @@ int main(void)
         a_snapshot_keeps_fragments_until_it_is_deleted,
         a_restored_object_keeps_its_fragments,
         a_pass_does_not_miss_an_object_that_is_restored_behind_it,
+        a_pass_does_not_miss_a_small_coded_object_that_is_restored_behind_it,
         parts_are_coded_once_their_upload_is_complete,
         an_object_of_very_many_parts_has_several_queue_records,
         an_appended_object_is_coded_as_it_grows,
