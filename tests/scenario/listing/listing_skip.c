@@ -228,8 +228,8 @@ START_TEST(a_chain_is_scanned_until_it_has_counts)
 }
 END_TEST
 
-/* The store of the first release has no replica checksum. The scan that computes one may end early,
- * and without a second replica nothing shows that. */
+/* The store of the first release has no replica checksum. The scan that computes one may miss a
+ * record, and without a second replica nothing shows that. */
 START_TEST(a_replica_checksum_that_nobody_has_confirmed_proves_nothing)
 {
     reconfigure("2");
@@ -241,10 +241,18 @@ START_TEST(a_replica_checksum_that_nobody_has_confirmed_proves_nothing)
     restart_tail("2");
     ck_assert_uint_eq(listed(objects), 1); /* there is no checksum yet */
     struct cn_key object = cn_key_object(0, WORLD_BUCKET, slice_of_text("a"));
-    kv_memory_cut(tail_store(), CN_FAMILY_OBJECTS, cn_key_slice(&object), ERR_OK);
+    const struct kv kv = kv_memory_interface(tail_store());
+    struct buf *record;
+    ck_assert_int_eq(kv_get(&kv, CN_FAMILY_OBJECTS, cn_key_slice(&object), &record), ERR_OK);
+    ck_assert(kv_memory_lose(tail_store(), CN_FAMILY_OBJECTS, cn_key_slice(&object)));
     world->nodes[tail()].is_verifier_held = false;
     world_advance(world, 1000000);
-    kv_memory_mend(tail_store());
+    struct kv_batch *batch = kv_batch_new();
+    kv_batch_put(batch, CN_FAMILY_OBJECTS, cn_key_slice(&object), buf_slice(record), NULL);
+    ck_assert_int_eq(kv_memory_apply(tail_store(), batch), ERR_OK);
+    kv_memory_sync(tail_store());
+    kv_batch_free(batch);
+    buf_unref(record);
     ck_assert_uint_eq(listed(objects), 1);
 }
 END_TEST
