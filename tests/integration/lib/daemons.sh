@@ -42,11 +42,13 @@ die() {
 
 # until_true SECONDS WHAT COMMAND...: repeats the command until it succeeds.
 until_true() {
-    local deadline=$((SECONDS + $1)) what=$2 errors=$test_errors
+    local deadline=$((SECONDS + $1)) what=$2 errors=$test_errors attempt_began=$SECONDS
     shift 2
     until test_errors=99 "$@" 99>&"$errors" >/dev/null 2>&1; do
-        [ "$SECONDS" -lt "$deadline" ] || die "not in time: $what"
+        # On a busy machine, an attempt can end many seconds after it has looked.
+        [ "$attempt_began" -lt "$deadline" ] || die "not in time: $what"
         sleep 0.05
+        attempt_began=$SECONDS
     done
 }
 
