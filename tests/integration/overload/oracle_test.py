@@ -1,5 +1,5 @@
 #!/usr/bin/env -S python3 -B
-"""Slower CPUs explain a lower throughput only where they are the limit, and never a collapse."""
+"""Slower CPUs explain a lower throughput only where they are the limit, and only in proportion."""
 
 import unittest
 
