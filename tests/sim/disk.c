@@ -5,6 +5,7 @@
 #include "base/contract.h"
 #include "tests/sim/check/check_torn.h"
 #include "tests/sim/deletion/deletions.h"
+#include "tests/sim/deletion/orders.h"
 #include "tests/sim/sim.h"
 
 struct disk_write {
@@ -24,7 +25,9 @@ struct sim_disk {
     uint64_t latency_max_us;
     enum err fails; /* what the next group says */
     bool has_failed;
+    uint64_t applied; /* how many batches the store has */
     struct kv_memory *image;
+    uint64_t image_applied;
     unsigned families;
 };
 
@@ -77,6 +80,9 @@ void disk_swap(struct sim_disk *a, struct sim_disk *b)
     struct kv_memory *store = a->store;
     a->store = b->store;
     b->store = store;
+    uint64_t applied = a->applied;
+    a->applied = b->applied;
+    b->applied = applied;
 }
 
 void disk_take_image(struct sim_disk *disk)
@@ -84,6 +90,7 @@ void disk_take_image(struct sim_disk *disk)
     kv_memory_free(disk->image);
     disk->image = kv_memory_clone(disk->store);
     kv_memory_mend(disk->image);
+    disk->image_applied = disk->applied;
 }
 
 bool disk_has_failed(const struct sim_disk *disk)
@@ -103,12 +110,30 @@ bool disk_has_image(const struct sim_disk *disk)
     return disk->image != NULL;
 }
 
+static uint64_t next_batch_number(const struct sim_disk *disk)
+{
+    uint64_t number = disk->applied + 1;
+    LIST_FOREACH (node, &disk->queue)
+        number += CONTAINER_OF(node, struct disk_write, node)->batch != NULL;
+    return number;
+}
+
+/* `next` is the number that the next batch would have had. A node that refuses to start on a
+ * swapped disk loses nothing, and this count says nothing about its own disk. */
+static void keep_batches(struct sim_disk *disk, uint64_t kept, uint64_t next)
+{
+    disk->applied = kept;
+    if (disk->process->kind == SIM_NODE && kept + 1 < next)
+        orders_note_lost_batches(disk->process, kept);
+}
+
 void disk_restore_image(struct sim_disk *disk)
 {
     PRE(disk->image != NULL && list_is_empty(&disk->queue));
     kv_memory_free(disk->store);
     disk->store = disk->image;
     disk->image = NULL;
+    keep_batches(disk, disk->image_applied, next_batch_number(disk));
 }
 
 static void apply(struct sim_disk *disk, struct disk_write *write)
@@ -119,6 +144,7 @@ static void apply(struct sim_disk *disk, struct disk_write *write)
     PRE(err == ERR_OK);
     kv_batch_free(write->batch);
     write->batch = NULL;
+    disk->applied++;
 }
 
 static void write_group(struct sim_disk *disk);
@@ -198,7 +224,7 @@ struct kv_memory *disk_preview(const struct sim_disk *disk)
 void disk_write(struct sim_disk *disk, uint64_t token, struct kv_batch *batch, bool sync)
 {
     if (disk->process->kind == SIM_NODE) {
-        deletions_judge(disk->process, batch);
+        deletions_judge(disk->process, batch, next_batch_number(disk));
         torn_judge(disk->process, batch);
     }
     struct disk_write *write = mem_calloc(1, sizeof *write);
@@ -218,6 +244,7 @@ void disk_write(struct sim_disk *disk, uint64_t token, struct kv_batch *batch, b
 
 void disk_crash(struct sim_disk *disk)
 {
+    uint64_t next = next_batch_number(disk);
     disk->fails = ERR_OK;
     disk->has_failed = false;
     struct world *world = disk->process->world;
@@ -229,5 +256,8 @@ void disk_crash(struct sim_disk *disk)
         drop_first(disk);
     disk->in_group = 0;
     disk->group++;
-    kv_memory_crash(disk->store, world_draw(world, 0, kv_memory_unsynced(disk->store)));
+    size_t unsynced = kv_memory_unsynced(disk->store);
+    size_t kept = world_draw(world, 0, unsynced);
+    kv_memory_crash(disk->store, kept);
+    keep_batches(disk, disk->applied - (unsynced - kept), next);
 }

@@ -483,9 +483,9 @@ static bool is_to_be_judged(const struct sim_process *node, const struct kv_op *
            (op->family == CN_FAMILY_OBJECTS && leftovers_may_be_lost(chain));
 }
 
-void deletions_judge(const struct sim_process *node, const struct kv_batch *batch)
+void deletions_judge(const struct sim_process *node, const struct kv_batch *batch, uint64_t number)
 {
-    orders_observe_batch(node, batch);
+    orders_observe_batch(node, batch, number);
     losses_observe_batch(node, batch);
     histories_observe_batch(node, batch);
     if (restarts_count() > 0) {

@@ -36,6 +36,6 @@ uint64_t deletions_release(struct deletion_counts *sum);
 const char *deletion_kind_name(enum deletion_kind kind);
 
 /* Before the batch joins the queue of the node's disk. */
-void deletions_judge(const struct sim_process *node, const struct kv_batch *batch);
+void deletions_judge(const struct sim_process *node, const struct kv_batch *batch, uint64_t number);
 
 #endif

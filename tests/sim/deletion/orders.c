@@ -25,6 +25,7 @@ struct entry {
     bool has_ended;
     bool is_for_copy;
     struct wire_retired copy;
+    uint64_t first_batch; /* OF_ROLE: the number of the batch with the first entry */
 };
 
 static struct {
@@ -39,7 +40,6 @@ static struct {
     uint32_t chain_count;
     struct plan_row rows[SIM_CHAINS_MAX];
     struct order implied;
-    uint64_t image_us[SIM_NODES_MAX + 1]; /* when the image of each node's disk was taken */
 } all;
 
 void orders_init(struct world *world)
@@ -217,7 +217,18 @@ static void observe_put(const struct sim_process *node, const struct kv_op *put)
     }
 }
 
-void orders_observe_batch(const struct sim_process *node, const struct kv_batch *batch)
+static void remember_role(const struct sim_process *node, uint32_t chain, uint64_t number)
+{
+    uint64_t key = key_of(OF_ROLE, uuid_tag(&node->hello.disk), chain, 0, 0);
+    if (map_get(&all.entries, key) != NULL)
+        return;
+    struct entry *role = mem_alloc(sizeof *role);
+    *role = (struct entry){.first_batch = number};
+    (void)map_put(&all.entries, key, role);
+}
+
+void orders_observe_batch(const struct sim_process *node, const struct kv_batch *batch,
+                          uint64_t number)
 {
     for (size_t i = 0; i < batch->count; i++) {
         const struct kv_op *op = &batch->ops[i];
@@ -230,8 +241,7 @@ void orders_observe_batch(const struct sim_process *node, const struct kv_batch 
         if (!cn_core_view(sim_node_core(node), chain, &view) || view.role == CN_ROLE_NONE)
             continue;
         end_order(node, (struct wire_retired){WIRE_RETIRED_REPLICA, chain, 0, view.epoch});
-        remember(key_of(OF_ROLE, uuid_tag(&node->hello.disk), chain, 0, 0), 0,
-                 (struct order){all.world->now_us, 0});
+        remember_role(node, chain, number);
     }
 }
 
@@ -241,17 +251,12 @@ void orders_note_discard(const struct sim_process *node, uint32_t number)
              (struct order){all.world->now_us, 0});
 }
 
-void orders_note_image(const struct sim_process *node)
-{
-    all.image_us[node->id] = all.world->now_us;
-}
-
-void orders_note_image_restored(const struct sim_process *node)
+void orders_note_lost_batches(const struct sim_process *node, uint64_t kept)
 {
     for (uint32_t chain = 0; chain < SIM_CHAINS_MAX; chain++) {
         uint64_t key = key_of(OF_ROLE, uuid_tag(&node->hello.disk), chain, 0, 0);
-        const struct order *first = find(key);
-        if (first != NULL && first->proposed_us >= all.image_us[node->id])
+        const struct entry *role = map_get(&all.entries, key);
+        if (role != NULL && role->first_batch > kept)
             mem_free(map_remove(&all.entries, key));
     }
 }

@@ -16,14 +16,15 @@ void orders_init(struct world *world);
 void orders_release(void);
 /* After each step of a master. */
 void orders_observe_master(const struct server *server);
-/* Notes the DEAD records that the node applies (R99), and the roles that it takes. */
-void orders_observe_batch(const struct sim_process *node, const struct kv_batch *batch);
+/* Notes the DEAD records that the node applies (R99), and the roles that it takes. A disk numbers
+ * its batches from 1. */
+void orders_observe_batch(const struct sim_process *node, const struct kv_batch *batch,
+                          uint64_t number);
 /* An operator has told the node to discard this set-aside copy. */
 void orders_note_discard(const struct sim_process *node, uint32_t number);
-/* An image of the node's disk is taken, or put back. The disk then has no trace of the roles that
- * it first took in between. */
-void orders_note_image(const struct sim_process *node);
-void orders_note_image_restored(const struct sim_process *node);
+/* A crash or a rollback has left only the first `kept` batches on the node's disk. It has no trace
+ * of the roles whose first entry came later. */
+void orders_note_lost_batches(const struct sim_process *node, uint64_t kept);
 
 /* The newest committed configuration, also while the masters have no leader. NULL: there is no such
  * chain. */
@@ -38,8 +39,8 @@ uint32_t orders_ancestor(uint32_t heir, uint32_t splits);
 uint32_t orders_chain_of_stripe(const struct wire_stripe *stripe);
 /* Whether a record of this bucket and key belongs to the chain now. */
 bool orders_has_record(uint32_t chain, uint64_t bucket, struct slice key);
-/* Whether the node has ever stored an entry of the chain on its present disk, unless the disk went
- * back to before the first one. */
+/* Whether the node has ever stored an entry of the chain on its present disk, unless the disk has
+ * lost the batch with the first one. */
 bool orders_had_role(const struct sim_process *node, uint32_t chain);
 
 /* Each of these returns NULL if there is no such order. The pointer is valid until the next call.

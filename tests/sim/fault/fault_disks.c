@@ -4,7 +4,6 @@
 #include "config_master/core/state/cm_state.h"
 #include "tests/sim/coding/coding.h"
 #include "tests/sim/deletion/losses.h"
-#include "tests/sim/deletion/orders.h"
 #include "tests/sim/event/events.h"
 #include "tests/sim/fault/faults.h"
 
@@ -177,7 +176,6 @@ void fault_restore_disk(struct world *world)
     if (!disk_has_image(disk)) {
         disk_take_image(disk);
         note_image(node);
-        orders_note_image(node);
         return;
     }
     if (!is_recognisable(node))
@@ -187,7 +185,6 @@ void fault_restore_disk(struct world *world)
     fault_kill_node(node, world_once_in(world, 2), 2000000);
     stripes_note_disk_loss(node);
     losses_note_disk(node);
-    orders_note_image_restored(node);
     disk_restore_image(disk);
 }
 
