@@ -33,31 +33,43 @@ void disk_report_alarms(const struct volumes *volumes, const char *host,
     shorten(text);
 }
 
-/* Appends "BEFORE a, b AFTER". False: there is no such event. */
+/* What stands before and after the subjects of an event: [0] for one, [1] for several. */
+static const struct {
+    const char *before;
+    const char *after;
+} phrases[][2] = {
+    [INVENTORY_FOUND_EMPTY] = {{"found", " empty"}, {"found", " empty"}},
+    [INVENTORY_NODE_REPLACED] = {{"gave up node", ", whose disk is gone"},
+                                 {"gave up nodes", ", whose disks are gone"}},
+    [INVENTORY_MASTER_REPLACED] = {{"gave up master", ""}, {"gave up masters", ""}},
+    [INVENTORY_ROLLED_BACK] = {{"found an older copy in", ""}, {"found older copies in", ""}},
+};
+
+/* Appends "; it BEFORE a, b and c AFTER". False: there is no such event. */
 static bool print_events(const struct inventory *inventory, enum inventory_event event,
-                         uint64_t now_ms, const char *before, const char *after, struct text *text)
+                         uint64_t now_ms, struct text *text)
 {
     struct words subjects = {0};
     inventory_list_events(inventory, event, now_ms, &subjects);
-    bool has_any = subjects.count > 0;
-    for (size_t i = 0; i < subjects.count; i++)
-        text_append(text, "%s%s", i == 0 ? before : ", ", subjects.items[i]);
-    text_append(text, "%s", has_any ? after : "");
+    size_t count = subjects.count;
+    if (count > 0) {
+        text_append(text, "; it %s %s", phrases[event][count > 1].before, subjects.items[0]);
+        for (size_t i = 1; i < count; i++)
+            text_append(text, "%s%s", i + 1 < count ? ", " : " and ", subjects.items[i]);
+        text_append(text, "%s", phrases[event][count > 1].after);
+    }
     words_release(&subjects);
-    return has_any;
+    return count > 0;
 }
 
 void disk_report_notices(const struct inventory *inventory, const char *host, uint64_t now_ms,
                          struct text *text)
 {
     struct text events = {0};
-    (void)print_events(inventory, INVENTORY_FOUND_EMPTY, now_ms, "; it found ", " empty", &events);
-    bool has_replaced = print_events(inventory, INVENTORY_NODE_REPLACED, now_ms,
-                                     "; it gave up node ", ", whose disk is gone", &events);
-    (void)print_events(inventory, INVENTORY_MASTER_REPLACED, now_ms, "; it gave up master ", "",
-                       &events);
-    (void)print_events(inventory, INVENTORY_ROLLED_BACK, now_ms, "; it found an older copy in ", "",
-                       &events);
+    (void)print_events(inventory, INVENTORY_FOUND_EMPTY, now_ms, &events);
+    bool has_replaced = print_events(inventory, INVENTORY_NODE_REPLACED, now_ms, &events);
+    (void)print_events(inventory, INVENTORY_MASTER_REPLACED, now_ms, &events);
+    (void)print_events(inventory, INVENTORY_ROLLED_BACK, now_ms, &events);
     if (events.length > 0)
         text_append(text, "%sThe disks of host %s changed within the last day:%s.", gap(text), host,
                     events.data + 1);

@@ -169,17 +169,35 @@ struct inventory inventory_next(const struct inventory *inventory, uint64_t sequ
     return next;
 }
 
+/* Its position; -1: there is none. */
+static int find_event(const struct inventory *inventory, enum inventory_event event,
+                      const char *subject, uint64_t now_ms)
+{
+    int at = 0;
+    for (const cJSON *item = first_of(inventory, "events"); item != NULL; item = item->next, at++)
+        if (is_listed(item, event, now_ms) && strcmp(text_in(item, "subject"), subject) == 0)
+            return at;
+    return -1;
+}
+
 bool inventory_add_event(struct inventory *inventory, enum inventory_event event,
                          const char *subject, uint64_t now_ms)
 {
-    for (const cJSON *item = first_of(inventory, "events"); item != NULL; item = item->next)
-        if (is_listed(item, event, now_ms) && strcmp(text_in(item, "subject"), subject) == 0)
-            return false;
+    if (find_event(inventory, event, subject, now_ms) >= 0)
+        return false;
     cJSON *item = append_to(inventory, "events", cJSON_CreateObject());
     (void)cJSON_AddStringToObject(item, "event", event_names[event]);
     (void)cJSON_AddStringToObject(item, "subject", subject);
     (void)cJSON_AddNumberToObject(item, "time_ms", (double)now_ms);
     return true;
+}
+
+void inventory_drop_event(struct inventory *inventory, enum inventory_event event,
+                          const char *subject, uint64_t now_ms)
+{
+    int at = find_event(inventory, event, subject, now_ms);
+    if (at >= 0)
+        cJSON_DeleteItemFromArray(cJSON_GetObjectItemCaseSensitive(inventory->root, "events"), at);
 }
 
 void inventory_list_events(const struct inventory *inventory, enum inventory_event event,

@@ -49,6 +49,8 @@ bool inventory_write(const struct inventory *inventory, const char *directory);
 /* False: it is known already. */
 bool inventory_add_event(struct inventory *inventory, enum inventory_event event,
                          const char *subject, uint64_t now_ms);
+void inventory_drop_event(struct inventory *inventory, enum inventory_event event,
+                          const char *subject, uint64_t now_ms);
 /* Appends the subjects of the recent events of that kind. */
 void inventory_list_events(const struct inventory *inventory, enum inventory_event event,
                            uint64_t now_ms, struct words *subjects);

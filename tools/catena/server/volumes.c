@@ -411,6 +411,15 @@ static void remember_directory(const struct volumes *volumes, const struct volum
     inventory_add(next, &entry);
 }
 
+static void forget_returned_nodes(const struct volumes *volumes, struct inventory *next)
+{
+    char number[16];
+    for (size_t i = 0; i < volumes->count; i++) {
+        text_format(number, sizeof number, "%u", volumes->items[i].record.node);
+        inventory_drop_event(next, INVENTORY_NODE_REPLACED, number, clock_wall_ms());
+    }
+}
+
 /* A full disk keeps its earlier copy. */
 static void store_inventory(struct volumes *volumes)
 {
@@ -424,6 +433,7 @@ static void store_inventory(struct volumes *volumes)
         if (volume->values_directory != NULL)
             remember_directory(volumes, volume, volume->values_directory, &next);
     }
+    forget_returned_nodes(volumes, &next);
     inventory_release(&volumes->inventory);
     volumes->inventory = next;
     for (size_t i = 0; i < volumes->count; i++)

@@ -283,7 +283,30 @@ START_TEST(notices_outlast_a_restart_and_name_an_older_copy)
 }
 END_TEST
 
-SUITE_MAIN("server_volumes", a_failed_disk_stops_the_host_only_if_its_file_is_needed,
+START_TEST(a_disk_that_has_returned_is_not_called_gone)
+{
+    start_host(3);
+    host.directories.count = 1;
+    ck_assert(reopen());
+    store_plan();
+    volumes_note(&host.volumes, INVENTORY_NODE_REPLACED, "103");
+    volumes_note(&host.volumes, INVENTORY_NODE_REPLACED, "102");
+    bool names_both = reports("it gave up nodes 103 and 102, whose disks are gone. If");
+    host.directories.count = 2;
+    ck_assert(reopen());
+    store_plan();
+    ck_assert(reports("it gave up node 103, whose disk is gone. If"));
+    host.directories.count = 3;
+    ck_assert(reopen());
+    store_plan();
+    ck_assert(!reports("host a") && reopen() && !reports("host a"));
+    ck_assert(names_both);
+    end_host();
+}
+END_TEST
+
+SUITE_MAIN("server_volumes", a_disk_that_has_returned_is_not_called_gone,
+           a_failed_disk_stops_the_host_only_if_its_file_is_needed,
            a_failed_disk_is_withdrawn_and_taken_back,
            a_new_disk_does_not_start_a_cluster_while_the_old_one_is_out,
            the_only_master_moves_and_its_old_copy_never_starts,
