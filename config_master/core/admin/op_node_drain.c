@@ -52,6 +52,21 @@ static void reply_plan(struct cm_core *core, struct cm_request *request, const s
     cm_outlook_drain(core, node, cm_request_answer(core, request));
 }
 
+/* R148: the disk is admitted as a donor, and the client's next attempt ends its drain. */
+static void take_back(struct cm_core *core, struct cm_request *request, uint32_t id)
+{
+    if (cm_donor_invite(core, id))
+        cm_request_reply(core, request, ERR_BUSY, 0, 0,
+                         "node %u was removed, and is admitted when it next asks: make sure that "
+                         "it or its server runs, and try again",
+                         id);
+    else
+        cm_request_reply(core, request, ERR_NOT_FOUND, 0, 0,
+                         "the cluster has no node %u. To take back a removed node, start it or "
+                         "add its directory to its server, wait 15 s, and try again",
+                         id);
+}
+
 void cm_op_node_drain(struct cm_core *core, struct cm_request *request)
 {
     const struct cm_node *node =
@@ -62,10 +77,8 @@ void cm_op_node_drain(struct cm_core *core, struct cm_request *request)
                          FEATURES_MOVES);
         return;
     }
-    if (node == NULL && request->b == WIRE_DRAIN_END && request->a <= UINT32_MAX &&
-        cm_donor_invite(core, (uint32_t)request->a)) {
-        cm_request_reply(core, request, ERR_BUSY, 0, 0, "node %llu is being admitted; try again",
-                         (unsigned long long)request->a);
+    if (node == NULL && request->b == WIRE_DRAIN_END && request->a <= UINT32_MAX) {
+        take_back(core, request, (uint32_t)request->a);
         return;
     }
     if (node == NULL) {

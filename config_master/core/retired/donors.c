@@ -10,7 +10,8 @@
 
 enum {
     SURVEY_PERIOD_US = 250000,
-    ASKING_US = 2000000, /* a disk that stands by asks more often than this */
+    ASKING_US = 2000000,    /* a disk that stands by asks more often than this */
+    RETRYING_US = 30000000, /* so does one that exits and that `catena server` starts again */
     /* A cluster that is starting, or a repair that other replicas can do, needs no donor. */
     NEEDED_US = 5000000,
 };
@@ -95,7 +96,7 @@ enum cm_donor cm_donor_verdict(struct cm_core *core, const struct wire_heartbeat
 bool cm_donor_invite(struct cm_core *core, uint32_t node)
 {
     struct cm_live *live = cm_live(core, node);
-    if (live == NULL || live->stands_by_us == 0 || core->now_us > live->stands_by_us + ASKING_US)
+    if (live == NULL || live->stands_by_us == 0 || core->now_us > live->stands_by_us + RETRYING_US)
         return false;
     live->is_invited = true;
     return true;

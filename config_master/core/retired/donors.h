@@ -11,7 +11,7 @@
 
 /* For any heartbeat, before it is admitted. */
 enum cm_donor cm_donor_verdict(struct cm_core *core, const struct wire_heartbeat *beat);
-/* Lets in a removed disk that is standing by under that id. False: there is none. */
+/* Lets in a removed disk when it next asks. False: none has asked under that id lately. */
 bool cm_donor_invite(struct cm_core *core, uint32_t node);
 
 /* Why drains do not finish and what donors are for; which removed disk could help a repair. An

@@ -520,6 +520,13 @@ case_node_removed() {
     stop server
     serve --replicas 1 a b
     refused 1 node-102 catena health started
+    say "it is taken back while it waits for its next start"
+    until_true 60 "the pauses are long" grep 'process_exited name=node-102 .*restart_ms=6400' log
+    sleep 3
+    must catena admin node-undrain 102
+    await replicated
+    must catena admin node-drain 102 --wait
+    must catena admin node-remove 102
     stop server
     serve --replicas 1 a && await started && await replicated && stop server
 }

@@ -649,6 +649,31 @@ START_TEST(an_operator_can_take_a_removed_disk_back)
 }
 END_TEST
 
+/* Under `catena server` the node exits when it is refused, and is started again after 10 s. */
+START_TEST(an_operator_can_take_a_removed_disk_back_between_its_attempts)
+{
+    (void)start_removed();
+    world_kill(&world, DRAINED);
+    run_s(31);
+    ck_assert_int_eq(admin(WIRE_ADMIN_NODE_DRAIN, DRAINED, WIRE_DRAIN_END, ""), ERR_NOT_FOUND);
+    world_restart(&world, DRAINED);
+    run_s(2);
+    ck_assert_ptr_null(known());
+    world_kill(&world, DRAINED);
+    for (unsigned i = 0; i < 3; i++) {
+        run_s(4);
+        ck_assert_int_eq(admin(WIRE_ADMIN_NODE_DRAIN, DRAINED, WIRE_DRAIN_END, ""), ERR_BUSY);
+    }
+    world_restart(&world, DRAINED);
+    run_s(2);
+    ck_assert_int_eq(admin(WIRE_ADMIN_NODE_DRAIN, DRAINED, WIRE_DRAIN_END, ""), ERR_OK);
+    ck_assert(!known()->is_draining);
+    ck_assert_int_eq(admin(WIRE_ADMIN_NODE_DRAIN, 9, WIRE_DRAIN_END, ""), ERR_NOT_FOUND);
+    expect(reply_text(), "add its directory to its server");
+    world_release(&world);
+}
+END_TEST
+
 START_TEST(a_removed_disk_does_not_take_its_id_from_another_one)
 {
     (void)start_removed();
@@ -690,4 +715,5 @@ SUITE_MAIN("cm_retired", a_replica_is_listed_while_it_has_no_role_and_is_on_the_
            a_removed_disk_is_admitted_if_its_replica_is_ahead_of_a_restart,
            a_removed_disk_is_admitted_if_the_chain_went_back_to_another_history,
            an_operator_can_take_a_removed_disk_back,
+           an_operator_can_take_a_removed_disk_back_between_its_attempts,
            a_removed_disk_does_not_take_its_id_from_another_one)
