@@ -57,15 +57,17 @@ enum err restore_read(const struct master_settings *settings, struct buf **ret_f
     else if (err != ERR_OK)
         why = "is corrupt or incomplete; use another copy of it, or an older backup";
     char theirs[UUID_TEXT_SIZE];
+    char ours[UUID_TEXT_SIZE];
     if (why != NULL) {
         text_format(ret_text, text_size, "%.300s %s", path, why);
     } else if (!uuid_is_zero(&settings->own.cluster) &&
                !uuid_equal(&settings->own.cluster, &ret_backup->cluster)) {
         err = ERR_WRONG_CLUSTER;
         text_format(ret_text, text_size,
-                    "%.300s is of cluster %s, and --cluster names another one: use a backup of "
-                    "the cluster that the nodes belong to",
-                    path, uuid_format(&ret_backup->cluster, theirs));
+                    "%.300s is of cluster %s, but this master is to serve cluster %s: use a "
+                    "backup of the cluster that the nodes belong to",
+                    path, uuid_format(&ret_backup->cluster, theirs),
+                    uuid_format(&settings->own.cluster, ours));
     }
     return err;
 }

@@ -48,7 +48,7 @@ kill_9 node-2 # its process is none that a row names
 head -c 3000 "$work/backup" >"$work/short"
 refused 1 'corrupt or incomplete' "${restore[@]}" "$work/short"
 refused 1 'not a backup' "${restore[@]}" "$work/secret"
-refused 1 'names another one' "${restore[@]}" "$work/backup" --cluster "$(cat /proc/sys/kernel/random/uuid)"
+refused 1 'is to serve cluster' "${restore[@]}" "$work/backup" --cluster "$(cat /proc/sys/kernel/random/uuid)"
 
 start_restored() {
     "${restore[@]}" "$work/backup" >>"$work/master-1.log" 2>&1 </dev/null &

@@ -45,6 +45,10 @@ boot a b c
 for host in a b c; do logs "$host" "server_waiting.*catena server --restore $work/$host/1/master.backup"; done
 [ ! -e "$work/a/1/master.damaged" ] || complain "a master was set aside"
 shut_down a
+say "a backup that cannot be restored ends the server, although it has peers"
+head -c 100 "$work/a/1/master.backup" >"$work/truncated"
+refused 1 'cannot start.*truncated is corrupt or incomplete' \
+    nsenter -t "${network_of[a]}" -n timeout 30 "$catena" server --restore "$work/truncated" "$work/a/1"
 CATENA_RESTORE=$work/a/1/master.backup boot a
 ready a b c
 settled a 3

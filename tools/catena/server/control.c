@@ -95,8 +95,11 @@ static bool fail(struct control *control, const struct text *why)
 static bool is_hopeless(const struct control *control, const struct child *child)
 {
     const struct volumes *volumes = &control->server->volumes;
-    bool has_substitute =
-        control->options.peers != NULL || (child->role == LOCAL_NODE && volumes->listed > 1);
+    /* --restore takes effect only if no other host runs a master. */
+    bool is_restoring = child->role == LOCAL_MASTER && control->plan.is_restoring &&
+                        control->options.restore != NULL;
+    bool has_substitute = (control->options.peers != NULL && !is_restoring) ||
+                          (child->role == LOCAL_NODE && volumes->listed > 1);
     if (child->was_ready || child->pid != 0 || child->exit_status <= 0)
         return false;
     return child->exit_status == ARGS_EXIT_USAGE ||

@@ -63,6 +63,7 @@ static void plan_daemon(const struct server *server, const struct peers_plan *pl
                         struct child *child, size_t volume)
 {
     char cluster[UUID_TEXT_SIZE];
+    char name[sizeof child->name] = "";
     bool is_node = child->role == LOCAL_NODE;
     const struct peers_process *process = is_node ? &plan->nodes[volume] : &plan->master;
     const struct volume *disk = &server->volumes.items[volume];
@@ -71,7 +72,10 @@ static void plan_daemon(const struct server *server, const struct peers_plan *pl
     child->restarts_wanted = process->restarts + (is_node ? 0 : server->volumes.home_changes);
     if (!child->is_wanted)
         return;
-    text_format(child->name, sizeof child->name, "%s-%u", role, process->id);
+    text_format(name, sizeof name, "%s-%u", role, process->id);
+    if (!is_node && strcmp(name, child->name) != 0)
+        child->failures = 0; /* they were those of the master that this one replaces */
+    memcpy(child->name, name, sizeof name);
     begin(server, child);
     words_add(&child->arguments, "--id=%u", process->id);
     words_add(&child->arguments, "--dir=%s/%s", disk->directory, role);
