@@ -65,7 +65,7 @@ struct rig {
     struct text trouble;
     struct history_writer history; /* open before rig_open() */
     bool is_under_way;             /* everybody has started, and was answered */
-    bool has_restarted_chain;      /* fragments of its lost history may stay for ever (D124) */
+    bool has_restarted_chain;      /* fragments of its lost history stay until discarded (R151) */
     bool with_tls;                 /* set before rig_open() */
     bool with_server;              /* set before rig_open(): see rig_server.c */
     bool with_coding;              /* set before rig_open(): see rig_coding.h */

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "base/system/clock.h"
+#include "base/text.h"
 
 enum { MIN_BYTES = 65537, IDLE_US = 8000000 /* longer than the nodes' --purge-grace */ };
 
@@ -73,9 +74,31 @@ static bool is_idle(struct rig *rig, void *context)
     return observe(rig, seen) && clock_monotonic_us() > seen->since_us + IDLE_US;
 }
 
+/* Holders report such fragments only after they have asked the head, so the list can still grow. */
+static void discard_lost_fragments(struct rig *rig)
+{
+    struct catena_lost_fragments *lost = NULL;
+    size_t count = 0;
+    char note[80];
+    if (catena_admin_lost_fragments_list(rig->client, &lost, &count) != CATENA_OK)
+        return;
+    for (size_t i = 0; i < count; i++) {
+        if (!lost[i].is_discarded &&
+            catena_admin_lost_fragments_discard(rig->client, &lost[i]) == CATENA_OK)
+            history_write_notes(
+                &rig->history,
+                text_format(note, sizeof note,
+                            "coding: the lost fragments of chain %u were discarded\n",
+                            lost[i].chain));
+    }
+    free(lost);
+}
+
 static bool is_idle_and_empty(struct rig *rig, void *context)
 {
     struct observation *seen = context;
+    if (rig->has_restarted_chain)
+        discard_lost_fragments(rig);
     return is_idle(rig, seen) && seen->bytes == 0;
 }
 

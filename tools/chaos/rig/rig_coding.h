@@ -19,7 +19,8 @@ bool rig_set_coding(struct rig *rig, const char *bucket, struct catena_shape sha
 /* These two are for after the clients have ended. Each judges that its wait ends in time. */
 /* Waits until nothing is coded, rebuilt or deleted any more. */
 bool rig_await_coding_idle(struct rig *rig);
-/* Switches coding off everywhere, and waits until the holders report no fragments. */
+/* Switches coding off everywhere, discards the fragments that a chain restart has lost, and waits
+ * until the holders report no fragments. */
 bool rig_end_coding(struct rig *rig);
 
 #endif

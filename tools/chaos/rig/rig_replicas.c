@@ -169,12 +169,11 @@ static bool clear_out(struct inspection *inspection)
     struct text *why = &inspection->why;
     rig_start_missing(rig);
     inspection->has_snapshots = !rig_until(rig, COLLECTION_LIMIT_US, delete_snapshots, why);
-    inspection->has_fragments = rig->with_coding && rig->has_restarted_chain;
+    inspection->has_fragments = false;
     return rig_expect(rig, PROMISE_LEFTOVERS, !inspection->has_snapshots,
                       "deleting all snapshots did not free their space within a minute%s%s",
                       why->length > 0 ? ": " : "", text_cstr(why)) &&
-           (!rig->with_coding ||
-            (inspection->has_fragments ? rig_await_coding_idle(rig) : rig_end_coding(rig)));
+           (!rig->with_coding || rig_end_coding(rig));
 }
 
 uint64_t rig_inspect_stores(struct rig *rig)

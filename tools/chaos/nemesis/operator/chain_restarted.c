@@ -5,6 +5,7 @@
 
 #include "tools/chaos/nemesis/nemesis.h"
 #include "tools/chaos/rig/probe.h"
+#include "tools/chaos/rig/rig_coding.h"
 
 enum {
     KEPT,     /* written before the stale replica left */
@@ -15,6 +16,7 @@ enum {
     OBJECTS,
 };
 enum { SMALL_BYTES = 100, LARGE_BYTES = 100000, SETTLE_US = 1000000, LIMIT_US = 90000000 };
+enum { CODING_US = 10000000 };
 
 static const char bucket[] = "chaos-rescue";
 static const char locked_bucket[] = "chaos-rescue-locked";
@@ -30,11 +32,14 @@ static bool prepare(struct rig *rig)
     uint32_t nodes[RIG_NODES_MAX];
     for (size_t i = 0; i < OBJECTS; i++)
         objects[i] = probe_new(i == LOCKED ? locked_bucket : bucket, "rescue",
-                               prng_once_in(&rig->prng, 2) ? SMALL_BYTES : LARGE_BYTES);
+                               prng_once_in(&rig->prng, 2) && !(rig->with_coding && i == MISSED)
+                                   ? SMALL_BYTES
+                                   : LARGE_BYTES);
     bool is_ready = probe_make_bucket(rig, bucket) && probe_make_bucket(rig, locked_bucket) &&
                     catena_bucket_versioning_set(rig->client, locked_bucket,
                                                  CATENA_VERSIONING_ON) == CATENA_OK &&
                     catena_bucket_object_lock_set(rig->client, locked_bucket, &lock) == CATENA_OK &&
+                    (!rig->with_coding || rig_try_coding(rig, bucket, RIG_SHAPE, 0)) &&
                     probe_locate(rig, &objects[MISSED], &chain, nodes) > 0;
     for (size_t i = 0; is_ready && i < OBJECTS; i++)
         is_ready = probe_move_to(rig, &objects[i], chain);
@@ -91,6 +96,19 @@ static bool is_restarted(struct rig *rig, void *context)
     return is_replica(rig, node) || command_succeeds(rig, words);
 }
 
+static uint64_t coded_bytes(struct rig *rig)
+{
+    struct catena_bucket_coding coding;
+    return catena_bucket_coding_get(rig->client, bucket, &coding) == CATENA_OK
+               ? coding.usage.coded_bytes
+               : 0;
+}
+
+static bool has_coded_more(struct rig *rig, void *before)
+{
+    return coded_bytes(rig) > *(const uint64_t *)before;
+}
+
 /* One replica leaves, the others take more writes and leave too. Returns the first; NULL if there
  * were no such writes. Nobody starts any of them again while `is_taken_away` is set. */
 static struct host *make_stale_copy(struct rig *rig)
@@ -102,11 +120,14 @@ static struct host *make_stale_copy(struct rig *rig)
     struct host *stale = rig_node(rig, nodes[prng_below(&rig->prng, count)]);
     stale->is_taken_away = true;
     rig_stop(rig, stale);
+    uint64_t coded = rig->with_coding ? coded_bytes(rig) : 0;
     objects[DELETED] = probe_replacing(&objects[DELETED]);
     for (size_t i = MISSED; i < OBJECTS; i++) {
         if (probe_put(rig, &objects[i]) != CATENA_OK)
             return NULL;
     }
+    if (rig->with_coding) /* so that the restart loses fragments too, if coding can go on */
+        (void)rig_until(rig, CODING_US, has_coded_more, &coded);
     count = probe_locate(rig, &objects[MISSED], &chain, nodes);
     for (size_t i = 0; i < count; i++) {
         rig_node(rig, nodes[i])->is_taken_away = true;
