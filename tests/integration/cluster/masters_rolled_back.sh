@@ -58,9 +58,15 @@ fill new
 admin bucket-coding old 2+1 --after 0 --wait
 admin backup "$work/backup"
 stop_nodes
+version=$("$catena" status --json | jq -e .version) || die "status has no version"
 roll_back_master
 until_true 60 "the master has gone on alone" status_is 'all(.nodes[]; .state != "alive")'
-for i in $(seq 30); do "$catena" mb -q "other-$i" || die "mb other-$i"; done
+for i in $(seq 50); do admin node-weight 1 "$((100 + i))"; done # moves the log on
+# A new node changes the map, and cannot show the rollback.
+start_node 4 --host host-4
+stop node-4
+until_true 30 "node 4 is removed" "$catena" admin node-remove 4
+status_is ".version > $version" >/dev/null || die "the master's map has not passed the nodes' version"
 launch_nodes
 is_stopped
 for id in 1 2 3; do until_true 30 "node $id logs it" grep -q 'event=masters_not_obeyed' "$work/node-$id.log"; done
