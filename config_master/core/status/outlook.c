@@ -274,6 +274,15 @@ static void explain_rolled_back(struct wire_trouble *trouble)
         "chain-restart-from all --dry-run, then run it with NODE --yes instead");
 }
 
+static void explain_resuming(struct wire_message *message, const char *rescue,
+                             struct wire_trouble *trouble)
+{
+    trouble->why = slice_of_text("its nodes are running, but it has not resumed yet");
+    trouble->next = slice_of_text("it normally resumes by itself within seconds");
+    trouble->advice = cm_message_format(
+        message, "if it does not, see the logs of its nodes; as a last resort: %s", rescue);
+}
+
 static void explain_dead(const struct cm_core *core, const struct plan_row *row,
                          struct wire_message *message, struct wire_trouble *trouble)
 {
@@ -302,11 +311,7 @@ static void explain_dead(const struct cm_core *core, const struct plan_row *row,
     else if (has_rolled_back(core, row))
         explain_rolled_back(trouble);
     else
-        trouble->advice = cm_message_format(
-            message,
-            "its nodes are running: if it does not serve soon, see their logs; as a last "
-            "resort: %s",
-            rescue);
+        explain_resuming(message, rescue, trouble);
     text_release(&found.down);
 }
 

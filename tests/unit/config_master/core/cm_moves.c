@@ -521,6 +521,27 @@ START_TEST(status_says_what_becomes_of_chains_that_are_not_whole)
 }
 END_TEST
 
+START_TEST(status_does_not_call_replicas_dead_whose_nodes_are_back)
+{
+    uint64_t since_s;
+    start(3);
+    for (uint32_t node = 1; node <= 3; node++)
+        world_kill(&world, node);
+    world_take_over(&world);
+    world_become_leader(&world);
+    for (uint32_t node = 1; node <= 3; node++)
+        world_restart(&world, node);
+    for (int i = 0; i < 1000 && strstr(trouble(&since_s), "| start node") != NULL; i++)
+        world_run(&world, 10000);
+    ck_assert_str_eq(trouble(&since_s),
+                     "its nodes are running, but it has not resumed yet | "
+                     "it normally resumes by itself within seconds | if it does not, see the logs "
+                     "of its nodes; as a last resort: catena admin chain-restart-from CHAIN NODE");
+    world_run(&world, 60000000);
+    ck_assert_str_eq(trouble(&since_s), "");
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("cm_moves");
@@ -544,6 +565,7 @@ int main(void)
     tcase_add_test(tcase, the_setting_turns_all_but_drains_off_and_on);
     tcase_add_test(tcase, nothing_moves_before_all_masters_know_how);
     tcase_add_test(tcase, the_death_of_who_was_to_leave_ends_the_move_with_the_same_copy);
+    tcase_add_test(tcase, status_does_not_call_replicas_dead_whose_nodes_are_back);
     tcase_add_test(tcase, status_tells_of_moves_before_they_are_planned);
     suite_add_tcase(suite, tcase);
     SRunner *runner = srunner_create(suite);
