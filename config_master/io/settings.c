@@ -18,8 +18,8 @@ static const char footer[] =
     "New cluster: start each initial master once with --bootstrap, the same --cluster UUID\n"
     "and the same --masters. Additional master: start it with --join and --cluster on an empty\n"
     "directory, then run `catena admin master-add`. Later starts need none of these options.\n"
-    "If a majority of the masters is lost, start one with --restore on an empty directory,\n"
-    "then add others. Without a backup, or if the masters were rolled back, use --rebuild.\n"
+    "If the current directories of a majority of the masters are lost, start one with --restore\n"
+    "on an empty directory, then add others. Only without a backup, use --rebuild.\n"
     "Signals: SIGTERM and SIGINT stop cleanly; SIGHUP reloads log-level, certificate\n"
     "and tls, and reopens the log file.\n"
     "Exit status: 0 stopped cleanly, 1 failed, 2 bad options.";

@@ -50,6 +50,13 @@ bool view_is_from_leader(const struct catena_cluster *cluster)
     return cluster->host_count > 0 || cluster->features < FEATURES_HOSTS;
 }
 
+/* The masters tell it only in their alarm. */
+bool view_is_rolled_back(const struct catena_cluster *cluster)
+{
+    return cluster->alarms != NULL &&
+           strstr(cluster->alarms, "The masters were ROLLED BACK") != NULL;
+}
+
 bool view_node_is_alive(const struct catena_node *node)
 {
     return view_node_is_confirmed(node) || strcmp(node->state, "suspect") == 0;

@@ -21,6 +21,8 @@ bool view_awaits_first_features(const struct catena_cluster *cluster);
 /* False if a follower has answered, which knows nothing of drains or erasure coding. Leaders from
  * before feature level 8 cannot be recognized, so any answer counts there. */
 bool view_is_from_leader(const struct catena_cluster *cluster);
+/* R153. The rest of such a view is out of date. */
+bool view_is_rolled_back(const struct catena_cluster *cluster);
 /* R162. A suspect node is alive, so its silence permits nothing; only a confirmed one counts
  * towards good health. */
 bool view_node_is_alive(const struct catena_node *node);

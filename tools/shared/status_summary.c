@@ -146,7 +146,8 @@ static void add_absent_nodes(struct causes *causes, size_t a)
     const struct catena_node *first = view_absent_nodes(causes->cluster, a, &text);
     if (first != NULL)
         add(causes, SEVERITY_WARNING,
-            lacks_disks(causes->cluster, a)
+            view_is_rolled_back(causes->cluster) ? "it waits for current masters: see the alarm"
+            : lacks_disks(causes->cluster, a)
                 ? disk_advice
                 : "start the node, or remove it if it is gone permanently",
             "%s", text_cstr(&text))

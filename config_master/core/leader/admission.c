@@ -160,8 +160,9 @@ static enum admission decide(struct cm_core *core, const struct wire_heartbeat *
     if (beat->incarnation < known->incarnation) {
         *ret_err = same_disk ? ERR_DUPLICATE_ID : ERR_WRONG_DISK;
         *ret_why = same_disk ? "a newer process of this node has registered; if this disk was "
-                               "restored from an older copy, move its directory aside, start "
-                               "again, and keep it until catena status --check passes"
+                               "restored from an older copy, put the current one back. If that is "
+                               "lost, restart the node until it is accepted, as catena server "
+                               "does: other replicas then bring it up to date"
                              : "the cluster knows this id with another disk and a higher "
                                "incarnation; remove the node first, or use another id";
         return ADMISSION_REFUSE;

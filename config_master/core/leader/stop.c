@@ -15,6 +15,7 @@
 #include "config_master/core/leader/context.h"
 #include "config_master/core/leader/effects.h"
 #include "config_master/core/leader/live.h"
+#include "config_master/core/state/rollback.h"
 
 enum { DRAIN_MAX_US = 30000000 };
 /* The host that has ordered a stop needs a moment to stop its master. A quorum that lasts longer
@@ -335,6 +336,8 @@ void cm_stop_status(struct cm_core *core, struct wire_message *message)
         if (count > 0)
             text_append(&text, "%u chains are not quiesced yet; chain %u waits for node %u", count,
                         chain, node);
+    } else if (stop != WIRE_STOP_NONE && cm_rollback_witness(core->state) != 0) {
+        text_append(&text, "according to masters that were rolled back: see the alarm");
     } else if (stop != WIRE_STOP_NONE) {
         print_frozen(core, &text);
     }

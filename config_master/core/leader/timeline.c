@@ -52,9 +52,11 @@ void cm_timeline_print(const struct cm_core *core, struct text *text)
     text_append(text,
                 "The masters were ROLLED BACK to an older copy of their state: node %u has a "
                 "cluster map that they do not know. They serve and delete nothing. Stop them, and "
-                "start one with `catena-master --rebuild` (`catena server --rebuild-masters`), or "
-                "restore a current backup; see docs/guides/backup.md. Only if they were not rolled "
-                "back and "
-                "node %u is wrong: stop that node, then run `catena admin set %s off`. ",
+                "put their current directories back. If those are lost, restore a current backup "
+                "(`--restore`), such as the master.backup that `catena server` keeps on each disk. "
+                "Only without one, use `catena-master --rebuild` (`catena server "
+                "--rebuild-masters`), which loses later changes of access keys and bucket "
+                "configuration. See docs/guides/troubleshooting.md. Only if they were not rolled "
+                "back and node %u is wrong: stop that node, then run `catena admin set %s off`. ",
                 node, node, CM_ROLLBACK_SETTING);
 }

@@ -107,7 +107,7 @@ def rebuild_three_hosts():
     until("there are three masters", lambda: len(b.status().get("masters", [])) == 3)
 
 
-def rebuild_rolled_back_master():
+def roll_back_master():
     host = single_host(DISKS)
     host.stop()
     host.sh("cp -a /mnt/disk1/master ~/older")
@@ -118,7 +118,24 @@ def rebuild_rolled_back_master():
     host.sh("rm -r /mnt/disk1/master && cp -a ~/older /mnt/disk1/master")
     host.serve("catena server /mnt/disk1 /mnt/disk2")
     until("the rollback is noticed", lambda: "ROLLED BACK" in host.status().get("alarms", ""))
+    until("health names it", lambda: "rolled back" in host.sh("catena health", None))
+    status = host.sh("catena status; catena status --json")
+    assert "admin start" not in status, status
+    assert "start the node" not in status, status
     host.stop()
+    return host
+
+
+def restore_rolled_back_master():
+    host = roll_back_master()
+    host.run("move-master")
+    host.run("restore-alone")
+    host.wait()
+    host.read_back("newer")
+
+
+def rebuild_rolled_back_master():
+    host = roll_back_master()
     host.run("rebuild-alone")
     wait_for_chains(host)
     host.run("confirm-keys")
@@ -128,4 +145,11 @@ def rebuild_rolled_back_master():
     host.read_back("newer")
 
 
-main("docs/guides/backup.md", restore_one_host, restore_three_hosts, rebuild_three_hosts, rebuild_rolled_back_master)
+main(
+    "docs/guides/backup.md",
+    restore_one_host,
+    restore_three_hosts,
+    rebuild_three_hosts,
+    restore_rolled_back_master,
+    rebuild_rolled_back_master,
+)

@@ -184,6 +184,8 @@ static const char *missing_of(const struct up *up, const struct catena_cluster *
         alive += process->role == LOCAL_NODE && node != NULL && view_node_is_confirmed(node) &&
                  local_pid_is_ours((pid_t)node->pid, process->dir);
     }
+    if (view_is_rolled_back(cluster))
+        return "current masters: these were rolled back (catena status says what to do)";
     if (!health.has_leader)
         return "the masters to elect a leader";
     if (alive < up->cluster.nodes)

@@ -329,7 +329,7 @@ static bool advance(struct control *control, struct text *why)
 
 /* ---- health ---- */
 
-/* Whatever else a host waits for that is locked out follows from that. */
+/* Whatever else a host waits for follows from a lockout, or from rolled-back masters. */
 static const char *root_cause(const struct control *control, const struct text *why)
 {
     bool is_cut_off =
@@ -337,6 +337,8 @@ static const char *root_cause(const struct control *control, const struct text *
     const char *lockout = is_cut_off ? peers_lockout(control->peers) : NULL;
     if (lockout != NULL)
         return lockout;
+    if (control->view != NULL && view_is_rolled_back(control->view))
+        return health_serving(control->view);
     return why->length > 0 ? text_cstr(why) : "the cluster";
 }
 

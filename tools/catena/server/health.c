@@ -52,6 +52,8 @@ static bool stop_ends_by_itself(const struct catena_cluster *view)
 const char *health_serving(const struct catena_cluster *view)
 {
     struct view_health health = view_health(view);
+    if (view_is_rolled_back(view))
+        return "current masters: these were rolled back (catena status says what to do)";
     if (!health.has_leader)
         return "the masters to elect a leader";
     if (!health.has_chains)

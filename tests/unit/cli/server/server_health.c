@@ -50,6 +50,17 @@ START_TEST(host_is_ready_while_any_chain_serves)
 }
 END_TEST
 
+START_TEST(host_is_not_ready_while_the_masters_are_rolled_back)
+{
+    make_healthy();
+    view.alarms = "The disk of node 1 was rolled back to an older state of chain 0";
+    ck_assert_ptr_null(health_serving(&view));
+    view.alarms = "The masters were ROLLED BACK to an older copy of their state";
+    view.stop = CATENA_STOP_DONE;
+    ck_assert_ptr_nonnull(strstr(health_serving(&view), "rolled back"));
+}
+END_TEST
+
 /* R162. The fourth node has no chain, but may have fragments. */
 START_TEST(suspect_node_is_neither_replicated_nor_gone)
 {
@@ -281,6 +292,7 @@ START_TEST(stop_ends_by_itself_if_the_cluster_has_another_host)
 END_TEST
 
 SUITE_MAIN("server_health", failed_probe_counts_without_the_control_thread,
+           host_is_not_ready_while_the_masters_are_rolled_back,
            lacking_disk_holds_a_start_back_only_while_chains_are_short,
            chain_is_not_replicated_while_the_masters_have_to_spread_it,
            stop_ends_by_itself_if_the_cluster_has_another_host,

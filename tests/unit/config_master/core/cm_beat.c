@@ -200,6 +200,7 @@ START_TEST(lower_incarnation_is_refused)
     *node = old;
     world_beat(&world, node);
     ck_assert_int_eq(node->last_err, ERR_DUPLICATE_ID);
+    ck_assert_ptr_nonnull(strstr(node->last_text, "until it is accepted"));
     node->disk = world_uuid(123);
     world_beat(&world, node);
     ck_assert_int_eq(node->last_err, ERR_WRONG_DISK);

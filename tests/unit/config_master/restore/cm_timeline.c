@@ -78,7 +78,13 @@ static void assert_stopped(void)
     for (uint32_t id = 1; id <= NODES; id++)
         ck_assert_uint_lt(world_node(&world, id)->lease_until_us, world.now_us);
     ck_assert(strncmp(alarms(), "The masters were ROLLED BACK", 28) == 0);
-    expect(alarms(), "catena-master --rebuild");
+    const char *rest = alarms();
+    static const char *const ways[] = {"current directories", "master.backup",
+                                       "catena-master --rebuild", "rolled-back off"};
+    for (size_t i = 0; i < ARRAY_COUNT(ways); i++) {
+        expect(rest, ways[i]);
+        rest = strstr(rest, ways[i]);
+    }
     static const enum wire_admin_op ops[] = {WIRE_ADMIN_BUCKET_CREATE, WIRE_ADMIN_SESSION_OPEN,
                                              WIRE_ADMIN_KEY_LIST, WIRE_ADMIN_BACKUP,
                                              WIRE_ADMIN_SETTING_SET};
@@ -112,6 +118,24 @@ START_TEST(masters_stop_also_for_nodes_that_cannot_tell_and_stay_stopped)
     expect(world_node(&world, AWAY)->last_text, "rolled back");
     take_over_from_a_snapshot();
     assert_stopped();
+    world_release(&world);
+}
+END_TEST
+
+START_TEST(status_does_not_say_how_to_end_a_stop_that_is_in_the_copy)
+{
+    begin();
+    ck_assert_int_eq(admin(WIRE_ADMIN_SETTING_SET, 1, 0, "stop"), ERR_OK);
+    run_s(2);
+    expect(text_of(status()->stop_text), "catena admin start");
+    uint64_t copy = world.index;
+    ck_assert_int_eq(admin(WIRE_ADMIN_SETTING_SET, 0, 0, "stop"), ERR_OK);
+    run_s(2);
+    change_map();
+    roll_back(copy);
+    world_beat(&world, world_node(&world, 1));
+    expect(text_of(status()->stop_text), "rolled back");
+    ck_assert_ptr_null(strstr(text_of(status()->stop_text), "admin start"));
     world_release(&world);
 }
 END_TEST
@@ -401,6 +425,7 @@ END_TEST
 
 SUITE_MAIN("cm_timeline", a_restore_undoes_what_rolled_back_masters_did,
            masters_stop_also_for_nodes_that_cannot_tell_and_stay_stopped,
+           status_does_not_say_how_to_end_a_stop_that_is_in_the_copy,
            masters_that_have_passed_the_nodes_version_are_found_out,
            masters_give_no_bucket_id_before_they_have_heard_a_replica,
            a_map_without_an_id_is_judged_by_its_version, a_leader_that_hears_no_node_takes_a_new_id,
