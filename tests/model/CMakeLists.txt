@@ -52,6 +52,19 @@ catena_model_long(long_chain_crash chain --scripts p/gg --faults 1 --kinds crash
 catena_model_long(long_chain_handover chain --scripts p/g --begin handover --faults 0 --depth 300 --budget-seconds 240)
 catena_model_long(long_raft_crash raft --elected --faults 1 --kinds crash --depth 15 --budget-seconds 240)
 
+# The restart model has to find each bug that is planted in its rule.
+function(catena_restart_model_finds bug)
+  add_test(NAME planted_model_${bug} COMMAND catena-model restart ${ARGN} --planted ${bug})
+  set_tests_properties(planted_model_${bug} PROPERTIES TIMEOUT 300 LABELS "planted;long"
+                       PASS_REGULAR_EXPRESSION "VIOLATION in model restart")
+endfunction()
+if(CATENA_PLANTED)
+  foreach(bug NOT_SET_ASIDE ONLY_MISSED_COUNT LOG_END_KEPT NO_POSITION_IS_EMPTY OTHER_HISTORY_COMPLETE)
+    catena_restart_model_finds(R62_${bug} --restarts 2 --writes 2)
+  endforeach()
+  catena_restart_model_finds(R62_MERGE_IGNORED --restarts 5 --writes 3 --complete --depth 1000)
+endif()
+
 # Specifications for Spin. Each file lists its own variants (spec/run.py).
 file(GLOB specs CONFIGURE_DEPENDS spec/*.pml)
 foreach(spec ${specs})

@@ -4,13 +4,13 @@ if(CATENA_PLANTED)
   target_link_libraries(planted_list PRIVATE catena_base)
   set_target_properties(planted_list PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
 
-  # What tests/planted/run calls, and nothing else of the tree.
+  # What tests/planted/run and the tests planted_model_* call, and nothing else of the tree.
   add_custom_target(planted)
   set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS suites.txt)
   file(STRINGS suites.txt suites REGEX "^[a-z]")
   list(TRANSFORM suites REPLACE "^(directed|random) [a-z]+ " "")
   string(REPLACE " " ";" suites "${suites}")
-  add_dependencies(planted planted_list ${suites})
+  add_dependencies(planted planted_list catena-model ${suites})
 
   # The first suite that sees each one, from fixed seeds; and the whole hunt with fresh seeds.
   add_test(NAME planted_quick
