@@ -522,7 +522,7 @@ case_node_removed() {
     refused 1 node-102 catena health started
     say "it is taken back while it waits for its next start"
     until_true 60 "the pauses are long" grep 'process_exited name=node-102 .*restart_ms=6400' log
-    sleep 3
+    sleep 3 # longer than a node that stands by takes between two requests
     must catena admin node-undrain 102
     await replicated
     must catena admin node-drain 102 --wait
