@@ -84,13 +84,19 @@ static bool may_be_in_objects(const struct kv *kv, uint32_t chain, uint64_t buck
            may_be_kept(kv, versions, versions_end, search);
 }
 
+static bool may_be_in_parts(const struct kv *kv, uint32_t chain, uint64_t bucket, struct slice key,
+                            struct search *search)
+{
+    const struct id128 last_id = {UINT64_MAX, UINT64_MAX};
+    return may_be_in(kv, CN_FAMILY_MULTI, cn_key_multi(chain, bucket, key, (struct id128){0}),
+                     cn_key_part(chain, bucket, key, last_id, UINT32_MAX), search);
+}
+
 /* The parts come first, because a completion moves their references to an object. */
 static bool may_be_in_any(const struct kv *kv, uint32_t chain, uint64_t bucket, struct slice key,
                           struct search *search)
 {
-    const struct id128 last_id = {UINT64_MAX, UINT64_MAX};
-    return may_be_in(kv, CN_FAMILY_MULTI, cn_key_multi(chain, bucket, key, (struct id128){0}),
-                     cn_key_part(chain, bucket, key, last_id, UINT32_MAX), search) ||
+    return may_be_in_parts(kv, chain, bucket, key, search) ||
            may_be_in_objects(kv, chain, bucket, key, search);
 }
 
@@ -109,6 +115,17 @@ bool cn_upload_may_be_published(struct cn_core *core, const struct cn_chain *cha
                     cn_index_has_takeover(core, chain, bucket, key, chain->apply_emitted);
     report_error(core, &search);
     return is_found;
+}
+
+bool cn_upload_is_only_part(struct cn_core *core, const struct cn_chain *chain, uint64_t bucket,
+                            struct slice key, struct id128 upload, unsigned *work)
+{
+    struct cn_owner owner;
+    struct search search = {.wanted = {upload, 0}, .owner = &owner};
+    bool is_part = may_be_in_parts(&core->kv, chain->id, bucket, key, &search) && search.is_certain;
+    report_error(core, &search);
+    *work += search.records;
+    return is_part && !cn_upload_may_be_published(core, chain, bucket, key, upload);
 }
 
 bool cn_upload_find_owner(struct cn_core *core, const struct cn_chain *chain, uint64_t bucket,

@@ -17,6 +17,10 @@ bool cn_upload_find_owner(struct cn_core *core, const struct cn_chain *chain, ui
 /* Whether an object, version or kept record of the key refers to the upload, or cannot be read. */
 bool cn_upload_may_be_published(struct cn_core *core, const struct cn_chain *chain, uint64_t bucket,
                                 struct slice key, struct id128 upload);
+/* Whether a stored part of the key refers to the upload, and no object, version or kept record
+ * does. False if that is not certain. It adds the number of parts that it has read to `work`. */
+bool cn_upload_is_only_part(struct cn_core *core, const struct cn_chain *chain, uint64_t bucket,
+                            struct slice key, struct id128 upload, unsigned *work);
 /* For the upload of a record of UPLOADS or MULTI: whether it has moved on to another stored record.
  * False if that is not certain. It reads only the store, so a verifier may call it. */
 bool cn_upload_has_later_owner(const struct kv *kv, unsigned family, uint32_t chain,

@@ -98,6 +98,7 @@ struct cn_coding_task {
     uint64_t wait_lsn; /* it goes on when this entry is settled */
     uint64_t ready_us; /* when it last did not have to wait for its chain */
     bool has_skipped;  /* a chunk has to be tried again later, so the record stays */
+    bool is_confirmed; /* the record is not that of a lost completion */
 
     /* The run that is being coded or decoded. */
     struct cn_attempt attempt;

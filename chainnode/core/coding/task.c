@@ -13,6 +13,7 @@
 #include "chainnode/core/objects/coding_queue.h"
 #include "chainnode/core/replica/group_map.h"
 #include "chainnode/core/replica/rotten.h"
+#include "chainnode/core/state/index.h"
 #include "chainnode/core/state/state.h"
 #include "chainnode/core/write/admission.h"
 
@@ -152,6 +153,26 @@ static bool is_published(struct cn_core *core, const struct cn_chain *chain, str
     return is_closed && !cn_may_be_released(core, chain->id, upload);
 }
 
+/* R97: a failover can keep the QUEUED record of a completion that it loses. No pass looks at parts,
+ * so they would never follow another policy. The first upload that is still in use decides. */
+static bool is_completion_lost(struct cn_core *core, struct cn_coding_task *task)
+{
+    if (task->is_confirmed || task->policy.k == 0 ||
+        !is_published(core, task->chain, task->span.upload))
+        return false;
+    task->is_confirmed =
+        !cn_upload_is_only_part(core, task->chain, task->queued.bucket, task->value.key,
+                                task->span.upload, &core->coder->work);
+    return !task->is_confirmed;
+}
+
+static bool is_being_written(const struct cn_core *core, const struct cn_coding_task *task)
+{
+    const struct cn_entry *entry =
+        cn_index_key(core, task->chain, task->queued.bucket, task->value.key, UINT64_MAX);
+    return entry != NULL && entry->update.origin.lsn > task->chain->settled.lsn;
+}
+
 /* Begins a run, or shortens the span. */
 static void plan(struct cn_core *core, struct cn_coding_task *task)
 {
@@ -271,6 +292,12 @@ void cn_task_step(struct cn_core *core, struct cn_coding_task *task)
         if ((task->has_skipped && is_blocked(core, chain, task->queued.bucket)) ||
             (task->span.first >= task->span.end &&
              !cn_span_next(&task->value.items, &task->span))) {
+            finish(core, task);
+            return;
+        }
+        if (is_completion_lost(core, task)) {
+            /* A repeated completion may have written the same QUEUED record again. */
+            task->has_skipped |= is_being_written(core, task);
             finish(core, task);
             return;
         }

@@ -46,7 +46,7 @@ bool cn_queueing_of_put(const struct cn_core *core, const struct cn_admission *a
     const struct cn_update *update = &admission->update;
     struct wire_coding_policy policy = cn_coding_policy(core, update->bucket);
     bool is_wanted = policy.k != 0 && update->put.value.size >= policy.min_bytes;
-    /* If a failover lost an earlier completion, the parts were coded where no pass looks. A restore
+    /* A head of an older release may have coded the parts, where no pass looks (R97). A restore
      * may move chunks behind a pass (R178), also coded ones that the policy no longer covers. */
     bool may_be_coded =
         (admission->change == WIRE_CHANGE_COMPLETED || cn_update_takes_over(update)) &&

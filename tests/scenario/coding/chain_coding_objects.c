@@ -210,6 +210,57 @@ START_TEST(parts_are_coded_once_their_upload_is_complete)
 }
 END_TEST
 
+static bool loses_completion(struct world *of, const struct world_message *message, void *context)
+{
+    (void)of;
+    (void)context;
+    return message->from != 1 || message->message.type != WIRE_FORWARD ||
+           message->message.u.forward.bucket == cn_coding_bucket(CN_CODING_QUEUED);
+}
+
+/* The new head has the QUEUED record of the parts 1 and 2, but not their completion. */
+static void lose_completion(void)
+{
+    expect(world_open(world, 0, "a", 7), ERR_OK);
+    for (uint32_t part = 1; part <= 2; part++)
+        expect(send_object("a", part, 2,
+                           (struct wire_put){.step = WIRE_PUT_PART, .multi.low = 7, .part = part}),
+               ERR_OK);
+    world->filter = loses_completion;
+    (void)world_complete(world, 0, "a", 7, (const uint32_t[]){1, 2, 0});
+    world_run(world);
+    ck_assert_uint_eq(count_records(2, 0, CN_CODING_QUEUED), 1);
+    world_crash(world, 1, SIZE_MAX);
+    world->filter = NULL;
+    reconfigure("23");
+    world_restart(world, 1);
+    join("1");
+}
+
+START_TEST(a_lost_completion_leaves_nothing_coded_when_coding_is_off)
+{
+    lose_completion();
+    come_to_rest();
+    set_shape(0, 0);
+    come_to_rest();
+    ck_assert_uint_eq(count_fragments(), 0);
+    world_advance(world, 1500000);
+    ck_assert(reported[2].uses_count == 0 && !reported[2].is_counting);
+}
+END_TEST
+
+START_TEST(parts_are_coded_only_when_a_lost_completion_is_repeated)
+{
+    lose_completion();
+    come_to_rest();
+    ck_assert_uint_eq(count_fragments(), 0);
+    expect(world_complete(world, 0, "a", 7, (const uint32_t[]){1, 2, 0}), ERR_OK);
+    come_to_rest();
+    assert_object("a", 1, 2, 2);
+    assert_object("a", 2, 2, 2);
+}
+END_TEST
+
 START_TEST(an_object_of_very_many_parts_has_several_queue_records)
 {
     enum { PARTS = CN_QUEUED_SPANS_MAX + 1 };
@@ -413,6 +464,8 @@ int main(void)
         a_pass_does_not_miss_an_object_that_is_restored_behind_it,
         a_pass_does_not_miss_a_small_coded_object_that_is_restored_behind_it,
         parts_are_coded_once_their_upload_is_complete,
+        a_lost_completion_leaves_nothing_coded_when_coding_is_off,
+        parts_are_coded_only_when_a_lost_completion_is_repeated,
         an_object_of_very_many_parts_has_several_queue_records,
         an_appended_object_is_coded_as_it_grows,
         a_locked_version_is_coded_without_an_event,
