@@ -197,6 +197,9 @@
 /* A snapshot begins again under a new id if a chain's head changes during its hold (R93). */
 #define FEATURES_RENEWED_HOLDS 10u
 
+/* A replica stores that objects may be missing from the coding queue (R97). */
+#define FEATURES_UNQUEUED 10u
+
 /* What this build can do. */
 #define FEATURES_KNOWN 10u
 

@@ -20,6 +20,7 @@ enum {
     SUM_PROVISIONAL = 2,
     SUM_LOSS_ACCEPTED = 4,
     SUM_PREFIX = 8, /* older releases take it for no sum, and count the records again */
+    SUM_UNQUEUED = 16,
 };
 
 /* Beside "c/", where every release looks for chains only. */
@@ -41,7 +42,8 @@ bool cn_sum_row_decode(struct slice value, struct cn_sum_row *ret_row)
         return false;
     const uint8_t *in = value.data + 1;
     uint8_t flags = in[48];
-    if ((flags & ~(SUM_RELATIVE | SUM_PROVISIONAL | SUM_LOSS_ACCEPTED | SUM_PREFIX)) != 0)
+    if ((flags &
+         ~(SUM_RELATIVE | SUM_PROVISIONAL | SUM_LOSS_ACCEPTED | SUM_PREFIX | SUM_UNQUEUED)) != 0)
         return false;
     *ret_row = (struct cn_sum_row){
         .at = {.epoch = bytes_get_u64(in), .lsn = bytes_get_u64(in + 8)},
@@ -53,6 +55,7 @@ bool cn_sum_row_decode(struct slice value, struct cn_sum_row *ret_row)
         .is_provisional = (flags & SUM_PROVISIONAL) != 0,
         .is_loss_accepted = (flags & SUM_LOSS_ACCEPTED) != 0,
         .is_prefix = (flags & SUM_PREFIX) != 0,
+        .has_unqueued = (flags & SUM_UNQUEUED) != 0,
         .counts = has_counts ? bytes_get_u64(in + 49) : 0,
         .pruned = has_pruned ? bytes_get_u32(in + 57) : 0,
         .written_ms = has_time ? bytes_get_u64(in + 61) : 0,
@@ -80,10 +83,11 @@ void cn_sum_row_put(struct kv_batch *batch, uint32_t chain, const struct cn_sum_
     bytes_put_u64(value + 25, row->sum.rows);
     bytes_put_u64(value + 33, row->sum.high);
     bytes_put_u64(value + 41, row->sum.low);
-    value[49] = (uint8_t)((row->is_relative ? SUM_RELATIVE : 0) |
-                          (row->is_provisional ? SUM_PROVISIONAL : 0) |
-                          (row->is_loss_accepted ? SUM_LOSS_ACCEPTED : 0) |
-                          (row->is_prefix ? SUM_PREFIX : 0));
+    value[49] =
+        (uint8_t)((row->is_relative ? SUM_RELATIVE : 0) |
+                  (row->is_provisional ? SUM_PROVISIONAL : 0) |
+                  (row->is_loss_accepted ? SUM_LOSS_ACCEPTED : 0) |
+                  (row->is_prefix ? SUM_PREFIX : 0) | (row->has_unqueued ? SUM_UNQUEUED : 0));
     bytes_put_u64(value + SUM_BYTES, row->counts);
     bytes_put_u32(value + SUM_COUNTS_BYTES, row->pruned);
     bytes_put_u64(value + SUM_PRUNED_BYTES, row->written_ms);

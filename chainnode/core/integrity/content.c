@@ -142,6 +142,7 @@ enum err cn_content_load(struct cn_core *core, struct cn_chain *chain,
     chain->proof.needs_values = needs_values;
     cn_counts_drop(chain, err == ERR_OK ? row.counts : 0);
     chain->pruned = err == ERR_OK ? row.pruned : 0;
+    chain->coding.has_unqueued |= err == ERR_OK && row.has_unqueued;
     chain->content = (struct cn_content){.is_relative = true};
     if (err == ERR_OK)
         chain->content = (struct cn_content){.sum = row.sum,
@@ -165,6 +166,7 @@ void cn_content_write(const struct cn_core *core, const struct cn_chain *chain,
         .is_relative = chain->content.is_relative,
         .is_provisional = chain->content.is_provisional,
         .is_loss_accepted = chain->content.is_loss_accepted,
+        .has_unqueued = core->features >= FEATURES_UNQUEUED && chain->coding.has_unqueued,
         .counts = CN_COUNTS(chain)->id,
         .pruned = core->features < FEATURES_PRUNED ? 0 : chain->pruned,
         .written_ms = core->features < FEATURES_WRITE_TIME ? 0 : chain->content.written_ms,

@@ -284,7 +284,7 @@ void cn_losses_stored(struct cn_core *core, struct cn_chain *chain)
     if (chain->proof.is_rotten || (was_open && !cn_losses_are_open(chain)))
         cn_proof_want_now(core, chain);
     if (was_open && !cn_losses_are_open(chain))
-        chain->coding.has_unqueued = true;
+        cn_note_unqueued(core, chain);
     cn_chain_changed(chain);
     core->is_beat_wanted = true;
     CN_DAMAGE(core)->losses_due_us = core->now_us;

@@ -391,7 +391,7 @@ void cn_chunk_repair_write(struct cn_core *core, struct cn_job_batch *out)
         if (chain->twin != NULL && cn_bad_find(chain->twin->half, chunk->upload, chunk->index))
             put_record(batch, chain->twin->half, fetch); /* a split has copied the placeholder */
         if (replaces_stub_with_bytes(core, fetch))
-            chain->coding.has_unqueued = true;
+            cn_note_unqueued(core, chain);
         CN_REPAIR(core)->chunks_repaired += fetch->record->length > CN_CHUNK_CHECKSUM_BYTES;
         if (chain->proof.is_rotten && fetch->is_absent) /* it may lack nothing else */
             cn_proof_want_now(core, chain);

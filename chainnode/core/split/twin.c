@@ -580,6 +580,7 @@ void cn_twin_state_write(struct cn_core *core, struct cn_chain *chain,
     cn_entries_reset(core, half, row->committed, row->digest);
     half->session_floor = row->session_floor;
     half->content.written_ms = chain->content.written_ms;
+    half->coding.has_unqueued = chain->coding.has_unqueued;
     enum err err = cn_counts_write(core, half, batch);
     if (err != ERR_OK)
         cn_unreadable(core, chain, true, err);

@@ -33,6 +33,17 @@ void cn_chain_changed(struct cn_chain *chain)
     chain->report_version++;
 }
 
+void cn_note_unqueued(struct cn_core *core, struct cn_chain *chain)
+{
+    if (chain->coding.has_unqueued)
+        return;
+    chain->coding.has_unqueued = true;
+    if (!cn_is_serving(chain))
+        return;
+    chain->is_state_dirty = true;
+    cn_chain_touch(core, chain);
+}
+
 bool cn_is_serving(const struct cn_chain *chain)
 {
     return chain->role != CN_ROLE_NONE && chain->role != CN_ROLE_JOINER;

@@ -8,6 +8,8 @@ struct cn_chain *cn_chain_get(const struct cn_core *core, uint32_t id);
 struct cn_chain *cn_chain_make(struct cn_core *core, uint32_t id);
 void cn_chain_touch(struct cn_core *core, struct cn_chain *chain);
 void cn_chain_changed(struct cn_chain *chain); /* its report */
+/* Objects may be missing from the coding queue, so their buckets need another scan (R97). */
+void cn_note_unqueued(struct cn_core *core, struct cn_chain *chain);
 bool cn_is_serving(const struct cn_chain *chain);
 bool cn_is_head(const struct cn_chain *chain);
 bool cn_is_tail(const struct cn_chain *chain);

@@ -142,6 +142,7 @@ struct cn_sum_row {
     bool is_provisional;   /* counted here, and no neighbour has had the same */
     bool is_loss_accepted; /* an operator has given up the records that this copy lacks (R64) */
     bool is_prefix;      /* a recovery has lost no object record, or only the last writes (R136) */
+    bool has_unqueued;   /* as in struct cn_chain_coding */
     uint64_t counts;     /* 0, or what the rows below have to name */
     uint32_t pruned;     /* splits after which no row of another chain's keys is left (R50) */
     uint64_t written_ms; /* as in struct cn_content */

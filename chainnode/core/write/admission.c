@@ -464,7 +464,7 @@ void cn_admit_queued(struct cn_core *core, struct cn_chain *chain, struct cn_que
         if (cn_losses_bar_name(chain, cn_coding_bucket(CN_CODING_QUEUED),
                                cn_coding_key_name(cn_key_slice(&key)))) {
             buf_unref(value); /* R60 forbids the write */
-            chain->coding.has_unqueued = true;
+            cn_note_unqueued(core, chain);
         } else {
             cn_admit_coding_record(core, chain, cn_key_slice(&key), value);
         }

@@ -304,6 +304,27 @@ START_TEST(an_object_that_was_written_while_the_queue_was_unreadable_is_coded_la
 }
 END_TEST
 
+START_TEST(an_object_that_was_left_out_of_the_queue_is_coded_after_a_restart)
+{
+    set_policy((struct wire_coding_policy){.k = 2, .m = 1, .after_s = 5});
+    put_object("z", 1, 2); /* the unreadable range begins after its QUEUED record */
+    reconfigure("1");
+    world_advance(world, 500000);
+    struct cn_key key = cn_key_coding(0, CN_CODING_QUEUED + 1);
+    world->are_disks_broken = true;
+    kv_memory_cut(world->nodes[1].store, CN_FAMILY_OBJECTS, cn_key_slice(&key), ERR_CORRUPT);
+    scrub(1);
+    put_object("a", 2, 2);
+    world_crash(world, 1, SIZE_MAX);
+    kv_memory_mend(world->nodes[1].store);
+    ck_assert_uint_eq(count_records(1, 0, CN_CODING_QUEUED), 1);
+    world_restart(world, 1);
+    reconfigure("1");
+    world_advance(world, 8000000);
+    assert_object("a", 2, 2, 2);
+}
+END_TEST
+
 START_TEST(a_head_that_is_being_replaced_admits_no_write_that_it_cannot_queue)
 {
     set_policy((struct wire_coding_policy){.k = 2, .m = 1, .after_s = 5});
@@ -684,6 +705,7 @@ int main(void)
         a_pass_queues_a_small_object_whose_coded_record_is_hidden,
         a_decoded_run_is_not_coded_again_while_its_record_is_hidden,
         an_object_that_was_written_while_the_queue_was_unreadable_is_coded_later,
+        an_object_that_was_left_out_of_the_queue_is_coded_after_a_restart,
         a_head_that_is_being_replaced_admits_no_write_that_it_cannot_queue,
         a_resumed_pass_over_versions_does_not_trust_an_early_end,
         a_repair_takes_no_stub_from_a_stale_replica,
