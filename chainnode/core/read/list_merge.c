@@ -20,6 +20,8 @@ enum {
  * credit falls where that fails, and rises again slowly. */
 enum { SEEK_WORK = 4, CREDIT_MAX = 32, CREDIT_LOST = 8 };
 
+enum { OPENINGS_MAX = 16 }; /* of a chain whose counts change each time */
+
 struct source {
     struct cn_list_chain *chain;
     struct kv_iterator *rows;
@@ -32,8 +34,8 @@ struct source {
     enum err err;                  /* of a row */
     bool is_all;                   /* every object of the bucket is walked over */
     uint64_t found[2];             /* rows of objects and of versions, by enum cn_list_range */
-    struct cn_count_row before[2]; /* their counts before the iterators were opened */
-    struct cn_count_row after[2];  /* and afterwards, if the merge rereads counts */
+    struct cn_count_row counts[2]; /* their counts when the iterators were opened */
+    bool are_counts_unknown;       /* they changed during each opening */
 };
 
 struct cn_merge {
@@ -169,21 +171,24 @@ static enum cn_list_range ranges_end(const struct cn_merge *merge)
     return merge->list->versions ? CN_LIST_KEPT : CN_LIST_VERSIONS;
 }
 
-/* R46: fewer objects than were counted. If their number has changed around the opening of the
- * iterator, nobody can say what it should have found. */
-static enum err compare_count(const struct cn_merge *merge, struct source *source,
+/* R46: fewer objects than were counted. Only the count of the state that the iterator shows can
+ * tell: by an earlier one a put makes up for a missed record, and by a later one a delete does. */
+static enum err compare_count(const struct cn_merge *merge, const struct source *source,
                               enum cn_list_range range)
 {
-    uint64_t found = source->found[range];
-    struct cn_count_row *after = &source->after[range];
-    if (!source->is_all || found >= source->before[range].rows || PLANTED(R46_COUNT_IGNORED))
+    if (!source->is_all || PLANTED(R46_COUNT_IGNORED))
         return ERR_OK;
-    enum err err = merge->rereads_counts
-                       ? ERR_OK
-                       : cn_list_count_read(merge->store, source->chain, range, after);
-    if (err != ERR_OK || found >= after->rows)
+    if (source->are_counts_unknown)
+        return ERR_BUSY;
+    if (source->found[range] >= source->counts[range].rows)
+        return ERR_OK;
+    if (!source->chain->are_counts_assumed)
+        return ERR_CORRUPT;
+    struct cn_count_row now;
+    enum err err = cn_list_count_read(merge->store, source->chain, range, &now);
+    if (err != ERR_OK)
         return err;
-    return after->lsn == source->before[range].lsn ? ERR_CORRUPT : ERR_BUSY;
+    return cn_list_count_is_same(&now, &source->counts[range]) ? ERR_CORRUPT : ERR_BUSY;
 }
 
 /* The source's next row; false at its end. */
@@ -204,12 +209,17 @@ static bool advance(struct cn_merge *merge, struct source *source)
     return false;
 }
 
-static void free_source(struct cn_merge *merge, struct source *source)
+static void close_rows(struct cn_merge *merge, struct source *source)
 {
     if (source->rows != NULL)
         merge->kv->ops->iterator_free(source->rows);
     cn_version_walk_free(source->versions);
     mem_free(source->upload);
+}
+
+static void free_source(struct cn_merge *merge, struct source *source)
+{
+    close_rows(merge, source);
     mem_free(source);
 }
 
@@ -273,23 +283,35 @@ static struct cn_key first_key(const struct cn_merge *merge, uint32_t chain)
     return key_of_name(merge, chain, list->start_after);
 }
 
-/* The counts that belong to what the store shows. */
-static void read_counts(struct cn_merge *merge, struct source *source, struct cn_count_row *rows)
+static bool assume_counts(const struct cn_merge *merge, struct source *source)
+{
+    const struct cn_list_chain *chain = source->chain;
+    if (merge->rereads_counts || !chain->is_stored)
+        return false;
+    for (enum cn_list_range range = 0; range < ranges_end(merge); range++) {
+        if (!chain->counts[range].is_known)
+            return false;
+        source->counts[range] = chain->counts[range].row;
+    }
+    return true;
+}
+
+/* True: the stored counts differ from those that the source had. */
+static bool read_counts(struct cn_merge *merge, struct source *source)
 {
     struct cn_list_chain *chain = source->chain;
+    bool has_changed = false;
     for (enum cn_list_range range = 0; range < ranges_end(merge) && source->is_all; range++) {
-        const struct cn_list_count *count = &chain->counts[range];
-        enum err err = ERR_OK;
-        if (!merge->rereads_counts && count->is_known && chain->is_stored)
-            rows[range] = count->row;
-        else
-            err = cn_list_count_read(merge->store, chain, range, &rows[range]);
+        struct cn_count_row before = source->counts[range];
+        enum err err = cn_list_count_read(merge->store, chain, range, &source->counts[range]);
+        has_changed = has_changed || !cn_list_count_is_same(&before, &source->counts[range]);
         if (err != ERR_OK) {
             source->is_all = false;
             chain->is_count_unreadable = true;
             cn_list_task_damaged(merge->task, chain, err);
         }
     }
+    return has_changed && source->is_all;
 }
 
 static void open_rows(struct cn_merge *merge, struct source *source, const uint8_t *end,
@@ -315,6 +337,22 @@ static void open_rows(struct cn_merge *merge, struct source *source, const uint8
         source->upload = mem_alloc(sizeof *source->upload);
 }
 
+/* Opens the iterators between two equal readings of the counts. */
+static void open_counted_rows(struct cn_merge *merge, struct source *source, const uint8_t *end,
+                              size_t end_length)
+{
+    (void)read_counts(merge, source);
+    open_rows(merge, source, end, end_length);
+    for (unsigned openings = 1; read_counts(merge, source); openings++) {
+        if (openings == OPENINGS_MAX) {
+            source->are_counts_unknown = true;
+            return;
+        }
+        close_rows(merge, source);
+        open_rows(merge, source, end, end_length);
+    }
+}
+
 void cn_merge_add(struct cn_merge *merge, struct cn_list_chain *chain)
 {
     const struct wire_list *list = merge->list;
@@ -329,10 +367,11 @@ void cn_merge_add(struct cn_merge *merge, struct cn_list_chain *chain)
         merge->view->cut = chain->cut;
         merge->view->losses = &chain->losses;
     }
-    read_counts(merge, source, source->before);
-    open_rows(merge, source, end, end_length);
-    if (merge->rereads_counts)
-        read_counts(merge, source, source->after);
+    chain->are_counts_assumed = source->is_all && assume_counts(merge, source);
+    if (source->is_all && !chain->are_counts_assumed)
+        open_counted_rows(merge, source, end, end_length);
+    else
+        open_rows(merge, source, end, end_length);
     if (advance(merge, source))
         push(merge, source);
     else

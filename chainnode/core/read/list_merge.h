@@ -10,9 +10,10 @@ struct cn_merge;
 
 /* A snapshot is listed from the name `first` on. `kv` and `first` outlive the merge.
  *
- * A chain that shows fewer records than it has counted, while that count changes, fails the task
- * with ERR_BUSY (R46). `rereads_counts` makes that rare: counts are then read from the store
- * directly before and after the chain's iterators are opened. */
+ * A walk over all records of a chain is compared with the count of the state that it shows (R46).
+ * That is the plan's, which the core confirms after the slice, or else the store's, read directly
+ * before and after the iterators are opened. `rereads_counts` always takes the store's. If the
+ * count is not known because it has changed, the task fails with ERR_BUSY. */
 struct cn_merge *cn_merge_new(struct cn_list_task *task, const struct kv *kv, struct slice first,
                               bool rereads_counts);
 /* NULL is allowed. */

@@ -145,6 +145,37 @@ static struct cn_chain *chain_of(const struct cn_core *core, const struct cn_lis
     return is_same || PLANTED(R122_OLD_SCAN_APPLIED) ? chain : NULL;
 }
 
+static bool have_counts_changed(const struct cn_chain *chain, const struct cn_list_chain *plan)
+{
+    if (chain->apply_emitted == plan->settled.lsn)
+        return false;
+    for (enum cn_list_range range = 0; range < CN_LIST_KEPT; range++) {
+        const struct cn_list_count *count = &plan->counts[range];
+        struct cn_count_row now;
+        if (count->is_known && (!cn_counts_peek(chain, count->range, &now) ||
+                                !cn_list_count_is_same(&now, &count->row)))
+            return true;
+    }
+    return false;
+}
+
+void cn_list_plan_confirm_counts(const struct cn_core *core, struct cn_list_task *task)
+{
+    if (task->err != ERR_OK || task->read_failure != ERR_OK || task->is_dropped)
+        return;
+    for (uint32_t i = 0; i < task->chains_count; i++) {
+        struct cn_list_chain *plan = &task->chains[i];
+        if (!plan->are_counts_assumed)
+            continue;
+        plan->are_counts_assumed = false;
+        const struct cn_chain *chain = chain_of(core, plan);
+        if (chain != NULL && have_counts_changed(chain, plan)) {
+            task->rereads_counts = true;
+            task->is_done = false;
+        }
+    }
+}
+
 /* The scan has just read the list of cuts, so this does not wait for the disk. */
 static enum err explain_missing_cut(struct cn_core *core, const struct cn_list_task *task)
 {

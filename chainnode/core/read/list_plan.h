@@ -13,5 +13,8 @@ struct cn_list_task *cn_list_plan(struct cn_core *core, const struct wire_messag
 bool cn_list_plan_is_current(const struct cn_core *core, const struct cn_list_task *task);
 /* For a task that is done: reports damage, keeps counts, and settles the task's error. */
 void cn_list_plan_conclude(struct cn_core *core, struct cn_list_task *task);
+/* After each slice. If it has opened a chain on counts that have changed since the plan, the scan
+ * begins again, even if it was done. That happens once at most (R46). */
+void cn_list_plan_confirm_counts(const struct cn_core *core, struct cn_list_task *task);
 
 #endif

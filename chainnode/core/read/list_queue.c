@@ -212,6 +212,7 @@ static void go_on(struct cn_core *core, struct cn_list_task *task)
 
 static void slice_done(struct cn_core *core, const struct cn_work *work)
 {
+    cn_list_plan_confirm_counts(core, work->scan.context);
     go_on(core, work->scan.context);
 }
 

@@ -266,7 +266,12 @@ static bool scan_list(struct cn_list_task *task, const struct kv *kv)
         task->progress = mem_calloc(1, sizeof *task->progress);
         task->progress->kv = *kv;
         task->progress->kv.failure = &task->read_failure;
-        task->items = mem_alloc(task->limit * sizeof *task->items);
+        task->progress->rereads_counts = task->rereads_counts;
+        if (task->items == NULL)
+            task->items = mem_alloc(task->limit * sizeof *task->items);
+        begin_merge(task);
+    } else if (task->rereads_counts && !task->progress->rereads_counts) {
+        task->progress->rereads_counts = true;
         begin_merge(task);
     }
     for (uint32_t work = 0; work < task->slice_work && task->progress->phase != PHASE_DONE;)

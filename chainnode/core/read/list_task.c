@@ -61,6 +61,11 @@ void cn_list_task_damaged(struct cn_list_task *task, struct cn_list_chain *chain
     chain->damage = err;
 }
 
+bool cn_list_count_is_same(const struct cn_count_row *a, const struct cn_count_row *b)
+{
+    return a->rows == b->rows && a->lsn == b->lsn;
+}
+
 enum err cn_list_count_read(const struct kv *kv, const struct cn_list_chain *chain,
                             enum cn_list_range range, struct cn_count_row *ret_row)
 {

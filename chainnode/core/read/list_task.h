@@ -43,6 +43,8 @@ struct cn_list_chain {
     struct origin cut; /* of the snapshot; none: a partial listing goes without this chain */
     enum err damage;   /* why its records could not be read */
     bool is_count_unreadable;
+    /* Its iterators were opened on the counts of the plan. The core resets this after the slice. */
+    bool are_counts_assumed;
 };
 
 struct cn_list_task {
@@ -55,7 +57,8 @@ struct cn_list_task {
     uint32_t slice_work;
     bool wants_usage; /* the request does, and all chains have counts */
     bool has_versions;
-    bool is_dropped; /* set between slices: the next one only closes the iterators */
+    bool rereads_counts; /* set between slices: the merge begins again, with the stored counts */
+    bool is_dropped;     /* set between slices: the next one only closes the iterators */
 
     /* The results. Items point into `strings`. */
     bool is_done;
@@ -87,6 +90,7 @@ void cn_list_task_free(struct cn_list_task *task);
 
 /* Fails the scan because records of the chain cannot be read. */
 void cn_list_task_damaged(struct cn_list_task *task, struct cn_list_chain *chain, enum err err);
+bool cn_list_count_is_same(const struct cn_count_row *a, const struct cn_count_row *b);
 /* The count of a range as the store shows it now. */
 enum err cn_list_count_read(const struct kv *kv, const struct cn_list_chain *chain,
                             enum cn_list_range range, struct cn_count_row *ret_row);

@@ -246,6 +246,41 @@ START_TEST(writes_around_a_scan_are_not_taken_for_lost_records)
 }
 END_TEST
 
+static void hide_from(const char *name)
+{
+    struct cn_key key = cn_key_object(0, WORLD_BUCKET, slice_of_text(name));
+    world->are_disks_broken = true;
+    kv_memory_cut(tail()->store, CN_FAMILY_OBJECTS, cn_key_slice(&key), ERR_OK);
+}
+
+static void assert_found_corrupt(uint64_t request)
+{
+    (void)run_all_slices();
+    assert_refused(world, request, ERR_NOT_READY);
+    ck_assert(world_view(world, TAIL, 0).is_damaged);
+}
+
+/* The scan finds as many objects as were counted at its plan. */
+START_TEST(a_put_before_a_scan_does_not_make_up_for_a_missed_record)
+{
+    uint64_t request = ask();
+    put("a");
+    hide_from("k39");
+    assert_found_corrupt(request);
+}
+END_TEST
+
+/* The scan finds as many objects as are counted at its end. */
+START_TEST(a_delete_during_a_scan_does_not_excuse_a_missed_record)
+{
+    uint64_t request = ask();
+    hide_from("k39");
+    report_slice(run_slice());
+    (void)expect(send_delete("k00", (struct wire_delete){0}), ERR_OK);
+    assert_found_corrupt(request);
+}
+END_TEST
+
 START_TEST(a_count_that_changes_during_its_probe_is_not_kept)
 {
     restart_tail();
@@ -273,6 +308,8 @@ int main(void)
         one_connection_leaves_scans_for_others_and_its_excess_is_refused,
         the_next_scan_goes_to_the_connection_with_the_fewest,
         writes_around_a_scan_are_not_taken_for_lost_records,
+        a_put_before_a_scan_does_not_make_up_for_a_missed_record,
+        a_delete_during_a_scan_does_not_excuse_a_missed_record,
         a_count_that_changes_during_its_probe_is_not_kept,
     };
     return fixture_run("listing_queue", tests, ARRAY_COUNT(tests), set_up);
