@@ -153,12 +153,19 @@ struct pl_step {
     uint32_t order[BOUND_CHAIN_MEMBERS];
 };
 
+/* Which moves are planned. */
+enum pl_scope {
+    PL_SCOPE_ALL,
+    PL_SCOPE_URGENT, /* those away from nodes of weight 0 or above their members_max */
+    PL_SCOPE_DRAINS, /* those away from nodes of weight 0 */
+};
+
 /* What the disks allow (R72). The first two arrays are parallel to the nodes. */
 struct pl_space {
     const uint32_t *members_max; /* a node with more members gives some away */
     const uint64_t *spare_bytes; /* the chains that move to a node add up to at most this */
     const uint64_t *chain_bytes; /* [chains], each > 0 */
-    bool is_drain_only;          /* plan only moves away from nodes of weight 0 */
+    enum pl_scope scope;
     /* Whether the node with this id cannot join the chain although it has space; may be NULL. */
     bool (*refuses)(void *context, uint32_t node, uint32_t chain);
     void *context;

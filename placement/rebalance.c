@@ -496,6 +496,13 @@ static uint32_t best_refuge(const struct work *w, uint32_t row_number, uint32_t 
     return best;
 }
 
+static bool must_give(const struct work *w, uint32_t node)
+{
+    if (w->space->scope != PL_SCOPE_ALL && w->nodes[node].weight == 0)
+        return true;
+    return w->space->scope != PL_SCOPE_DRAINS && w->held[node] > w->members_max[node];
+}
+
 /* Moves members from nodes above their limit straight to wherever there is space. Returns the
  * moves. */
 static uint32_t evacuate(struct work *w)
@@ -504,9 +511,7 @@ static uint32_t evacuate(struct work *w)
     for (uint32_t r = 0; r < w->rows_count; r++) {
         for (uint32_t i = 0; i < w->replicas; i++) {
             uint32_t from = row_at(w, r)[i];
-            bool must_give = w->space->is_drain_only ? w->nodes[from].weight == 0
-                                                     : w->held[from] > w->members_max[from];
-            uint32_t to = must_give ? best_refuge(w, r, from) : PL_NONE;
+            uint32_t to = must_give(w, from) ? best_refuge(w, r, from) : PL_NONE;
             if (to == PL_NONE)
                 continue;
             move(w, r, from, to);
@@ -574,7 +579,7 @@ uint32_t pl_moves(const struct pl_node *nodes, uint32_t count, uint32_t replicas
 {
     struct work w = {.space = space, .steps = ret_steps, .steps_max = steps_max};
     work_begin(&w, nodes, count, replicas, chains, members);
-    if (space == NULL || !space->is_drain_only)
+    if (space == NULL || space->scope == PL_SCOPE_ALL)
         plan_some_moves(&w, steps_max, ret_moves_least);
     emit_moves(&w);
     if (w.steps_count == 0 && space != NULL) {

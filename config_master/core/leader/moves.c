@@ -159,10 +159,14 @@ static uint32_t nodes_that_hold(const struct cm_core *core, struct pl_node *ret_
     return count;
 }
 
-static bool leaves_a_drained_node(const struct cm_core *core, const struct pl_step *step)
+static bool is_in_scope(struct cm_core *core, const struct pl_step *step, enum pl_scope scope)
 {
     const struct cm_node *node = cm_state_node(core->state, step->from);
-    return node != NULL && node->is_draining;
+    if (scope == PL_SCOPE_ALL || (node != NULL && node->is_draining))
+        return true;
+    const struct cm_live *live = cm_live(core, step->from);
+    return scope == PL_SCOPE_URGENT && live != NULL &&
+           live->space.members_planned > cm_space_members_max(core, live);
 }
 
 /* A node that is away and expected back. */
@@ -207,7 +211,7 @@ static bool may_take_back(void *context, uint32_t id, uint32_t chain)
 }
 
 static void plan_anew(struct cm_core *core, const struct pl_node *nodes, uint32_t nodes_count,
-                      bool is_calm)
+                      enum pl_scope scope)
 {
     struct cm_moves *moves = &core->moves;
     uint32_t replicas = core->state->replicas;
@@ -232,7 +236,7 @@ static void plan_anew(struct cm_core *core, const struct pl_node *nodes, uint32_
     const struct pl_space space = {.members_max = members_max,
                                    .spare_bytes = spare_bytes,
                                    .chain_bytes = chain_bytes,
-                                   .is_drain_only = !is_calm,
+                                   .scope = scope,
                                    .refuses = has_refusals ? refuses : NULL,
                                    .context = core};
     uint32_t count =
@@ -240,7 +244,7 @@ static void plan_anew(struct cm_core *core, const struct pl_node *nodes, uint32_
                  moves->plan, CM_MOVES_PLANNED, &moves->left);
     /* R157: moves that reuse stale replicas replace that plan. The rest is planned after them. */
     uint32_t returns =
-        !is_calm || core->state->retired_copies.count == 0
+        scope != PL_SCOPE_ALL || core->state->retired_copies.count == 0
             ? 0
             : pl_returns(nodes, nodes_count, replicas, chains, members,
                          (struct pl_stale){may_take_back, core}, moves->plan, CM_MOVES_PLANNED);
@@ -250,7 +254,7 @@ static void plan_anew(struct cm_core *core, const struct pl_node *nodes, uint32_
     mem_free(chain_bytes);
     mem_free(members);
     for (uint32_t i = 0; i < count; i++) {
-        if (is_calm || leaves_a_drained_node(core, &moves->plan[i]))
+        if (is_in_scope(core, &moves->plan[i], scope))
             moves->plan[moves->plan_count++] = moves->plan[i];
     }
     if (moves->plan_count > 0)
@@ -259,7 +263,7 @@ static void plan_anew(struct cm_core *core, const struct pl_node *nodes, uint32_
 
 /* For a balance alone the cluster has to be calm for a while, and for longer when a node is away:
  * it would get its share back as soon as it returns, and all would have been copied for nothing. An
- * operator who drains a node has decided. */
+ * operator who drains a node has decided, and a full disk cannot wait for that node (R72). */
 static void make_plan(struct cm_core *core)
 {
     struct cm_moves *moves = &core->moves;
@@ -277,7 +281,8 @@ static void make_plan(struct cm_core *core)
         moves->is_due = is_wanted;
         return;
     }
-    plan_anew(core, nodes, nodes_count, has_settled && !is_away);
+    enum pl_scope settled_scope = is_away ? PL_SCOPE_URGENT : PL_SCOPE_ALL;
+    plan_anew(core, nodes, nodes_count, has_settled ? settled_scope : PL_SCOPE_DRAINS);
     if (is_drain && !is_away && moves->plan_count == 0 && moves->under_way == 0) {
         moves->is_drain_blocked = true;
         moves->waits_for = "no node can take the replicas of a drained node";

@@ -621,7 +621,31 @@ START_TEST(chains_leave_a_disk_that_fills_further_while_one_is_leaving)
 }
 END_TEST
 
+START_TEST(chains_leave_a_full_disk_while_balancing_waits_for_a_node_that_is_away)
+{
+    begin();
+    add_nodes("abc", 100000);
+    create_chains(2);
+    set("rebalance", 0);
+    add_nodes("de", 100000);
+    run(1);
+    world_kill(&world, 5);
+    run(3);
+    set("rebalance", 1);
+    ck_assert_uint_eq(run(10), 0);
+    disks[1].foreign_bytes = 84000;
+    ck_assert_uint_eq(run(30), 2);
+    ck_assert_uint_eq(held_by(1), 14);
+    ck_assert_uint_eq(held_by(4), 2);
+    expect_hosts_per_chain(2);
+    run(300);
+    ck_assert_uint_eq(held_by(4), 12);
+    world_release(&world);
+}
+END_TEST
+
 SUITE_MAIN("cm_placement", rebalancing_follows_a_drain,
+           chains_leave_a_full_disk_while_balancing_waits_for_a_node_that_is_away,
            chains_leave_a_disk_that_fills_further_while_one_is_leaving,
            a_drain_without_space_raises_an_alarm_until_a_disk_is_added,
            two_hosts_do_not_fill_up_to_replace_the_third,
