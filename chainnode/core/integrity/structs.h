@@ -82,7 +82,7 @@ struct cn_donor {
 
 enum cn_bad_state {
     CN_BAD_QUEUED,   /* to be read again locally, and fetched if that fails */
-    CN_BAD_ABSENT,   /* it has no record: a verification has to confirm that something names it */
+    CN_BAD_ABSENT,   /* no record is seen: a verification has to confirm that something names it */
     CN_BAD_FETCHING, /* it is in a slot of cn_damage.fetches */
     CN_BAD_LOST,     /* no running node had an intact copy */
 };

@@ -1,5 +1,6 @@
 #include "chainnode/core/repair/chunk_repair.h"
 
+#include "base/kv_gap.h"
 #include "base/text.h"
 #include "chainnode/core/chunks/attempts.h"
 #include "chainnode/core/chunks/chunk_form.h"
@@ -237,6 +238,22 @@ static struct cn_fetch *free_slot(struct cn_core *core)
     return NULL;
 }
 
+/* Whether the store shows the chunk's key. A read that fails does not say so: a corrupt block fails
+ * the read of every key in its range, also of a chunk that was deleted before it was listed. */
+static bool has_record(const struct cn_core *core, struct cn_chunk_name name)
+{
+    struct cn_key from = cn_key_chunk(name.chain, name.upload, name.index);
+    struct kv_gap_key to;
+    kv_gap_key_after(cn_key_slice(&from), &to);
+    struct kv_scan keys = {.kv = &core->kv};
+    keys.iterator =
+        kv_iterate_keys(&core->kv, CN_FAMILY_CHUNKS, cn_key_slice(&from), kv_gap_key_slice(&to));
+    bool is_there =
+        kv_scan_next(&keys) || kv_iterator_pass_damaged(&core->kv, keys.iterator, &keys.key);
+    kv_scan_abandon(&keys); /* after an error, a verification decides */
+    return is_there;
+}
+
 /* All batches from before the chunk was listed are stored, and the list has followed all later
  * ones. So what the store shows of the chunk is current. False: the entry is gone. */
 static bool begin_fetch(struct cn_core *core, struct cn_chain *chain, struct cn_bad_chunk *chunk,
@@ -258,7 +275,10 @@ static bool begin_fetch(struct cn_core *core, struct cn_chain *chain, struct cn_
         cn_bad_remove(core, chain, chunk);
         return false;
     }
-    if (err == ERR_NOT_FOUND && !chunk->is_confirmed && !PLANTED(R59_DELETED_FETCHED)) {
+    bool may_be_deleted =
+        !chunk->is_confirmed &&
+        (err == ERR_NOT_FOUND || (err != ERR_OK && !has_record(core, name_of(chain, chunk))));
+    if (may_be_deleted && !PLANTED(R59_DELETED_FETCHED)) {
         chunk->state = CN_BAD_ABSENT;
         return true;
     }

@@ -275,6 +275,34 @@ START_TEST(a_chunk_that_is_deleted_during_its_repair_does_not_return)
 }
 END_TEST
 
+/* A corrupt block fails the read of every key in its range, also of one that is not there. */
+static void report_unreadable(uint32_t node, unsigned object)
+{
+    kv_memory_fail_get(world->nodes[node].store, 1, ERR_CORRUPT);
+    assert_told(node, object, ERR_NOT_READY);
+    world_advance(world, 5000000);
+}
+
+START_TEST(a_deleted_chunk_whose_read_fails_does_not_return)
+{
+    reconfigure("12"); /* node 3 keeps every chunk */
+    expect(world_delete(world, 0, key_of(0)), ERR_OK);
+    world_advance(world, 5000000);
+    ck_assert_int_eq(read_chunk(1, 0, 0), ERR_NOT_FOUND);
+    report_unreadable(1, 0);
+    ck_assert_int_eq(read_chunk(1, 0, 0), ERR_NOT_FOUND);
+    ck_assert_uint_eq(flags(1), 0);
+}
+END_TEST
+
+START_TEST(a_missing_chunk_whose_read_fails_is_fetched)
+{
+    drop(1, 0, 0);
+    report_unreadable(1, 0);
+    assert_intact("123");
+}
+END_TEST
+
 START_TEST(a_missing_chunk_that_is_deleted_while_its_replica_is_away_does_not_return)
 {
     join(0, "123", 4);
@@ -456,6 +484,8 @@ int main(void)
         a_lost_chunk_survives_a_restart_and_returns_with_a_node,
         a_finding_survives_a_power_loss_before_its_repair,
         a_chunk_that_is_deleted_during_its_repair_does_not_return,
+        a_deleted_chunk_whose_read_fails_does_not_return,
+        a_missing_chunk_whose_read_fails_is_fetched,
         a_missing_chunk_that_is_deleted_while_its_replica_is_away_does_not_return,
         a_missing_chunk_is_fetched_or_gets_a_placeholder,
         a_split_goes_past_bad_chunks_and_a_replica_from_before_it_repairs_both_halves,
