@@ -39,6 +39,13 @@ struct server_identities {
     uint32_t count;
 };
 
+/* What one hello of a master says about feature levels. */
+struct server_levels {
+    bool is_known;    /* There was such a hello. */
+    uint32_t build;   /* The highest level that its build knows. */
+    uint32_t allowed; /* The highest level that it lets the cluster enable. */
+};
+
 /* A master as the network shows it: not replicated. */
 struct server_peer {
     uint32_t id; /* 0: free */
@@ -46,16 +53,16 @@ struct server_peer {
     struct uuid link_disk; /* of the hello on our connection to it */
     uint32_t link_id;      /* the id in that hello */
     uint32_t link_pid;
+    struct server_levels link_levels;
     uint64_t conn; /* its newest accepted connection, or 0 */
     struct uuid conn_disk;
     uint32_t conn_pid;
-    uint32_t features;          /* newest hello, of either connection: what its build knows, ... */
-    uint32_t features_max;      /* ... and how far the cluster may go for it */
-    uint8_t tls;                /* WIRE_TLS_*, as it said last */
-    uint64_t certificate_end_s; /* as it says, while it follows us; 0: it has none */
-    struct id128 certificate;   /* the serial number of that certificate */
-    uint64_t wall_ms;           /* its clock, 0: not told, ... */
-    uint64_t wall_heard_us;     /* ... as we heard then */
+    struct server_levels conn_levels;
+    uint8_t tls;                  /* WIRE_TLS_*, as it said last */
+    uint64_t certificate_end_s;   /* as it says, while it follows us; 0: it has none */
+    struct id128 certificate;     /* the serial number of that certificate */
+    uint64_t wall_ms;             /* its clock, 0: not told, ... */
+    uint64_t wall_heard_us;       /* ... as we heard then */
     struct cm_master_store store; /* as it said last */
     uint64_t log_term;    /* the newest term of ours in which it has acknowledged entries, or 0, */
     struct uuid log_disk; /* ... and the disk that it named on that connection */

@@ -71,10 +71,34 @@ static const char WRONG_DISK[] =
     "this master's disk is not the one that the cluster knows under its id; remove the master and "
     "add it again";
 
-static void note_features(struct server_peer *peer, const struct wire_hello *hello)
+static uint32_t lower(uint32_t a, uint32_t b)
 {
-    peer->features = hello->features;
-    peer->features_max = hello->features_max;
+    return a < b ? a : b;
+}
+
+static struct server_levels levels_of(const struct wire_hello *hello)
+{
+    return (struct server_levels){.is_known = true,
+                                  .build = hello->features,
+                                  .allowed = lower(hello->features, hello->features_max)};
+}
+
+/* The hello that came last need not be of the newest process: a connection can arrive after its
+ * sender was upgraded or rolled back. So the lower level of the open connections counts, and
+ * while none is open, the lower level of the last two. */
+static uint32_t allowed_level(const struct server_peer *peer)
+{
+    bool use_link = peer->is_linked && peer->link_id == peer->id;
+    bool use_conn = peer->conn != 0;
+    if (!use_link && !use_conn) {
+        use_link = peer->link_levels.is_known;
+        use_conn = peer->conn_levels.is_known;
+    }
+    if (use_link && use_conn)
+        return lower(peer->link_levels.allowed, peer->conn_levels.allowed);
+    if (use_link)
+        return peer->link_levels.allowed;
+    return use_conn ? peer->conn_levels.allowed : FEATURES_NONE;
 }
 
 /* A master of a release that does not know what the cluster has switched on would halt on the log;
@@ -120,7 +144,7 @@ void server_master_connected(struct server *server, uint64_t conn, const struct 
     peer->conn = conn;
     peer->conn_disk = hello->disk;
     peer->conn_pid = (uint32_t)hello->incarnation;
-    note_features(peer, hello);
+    peer->conn_levels = levels_of(hello);
 }
 
 /* True if it was a master's. */
@@ -146,7 +170,7 @@ void server_master_link(struct server *server, uint32_t master, const struct wir
     peer->link_disk = hello->disk;
     peer->link_pid = (uint32_t)hello->incarnation;
     if (hello->id == master)
-        note_features(peer, hello);
+        peer->link_levels = levels_of(hello);
     if (hello->id != master || hello->role != WIRE_ROLE_MASTER)
         TRACE(&server->options.trace, "at the address of master %u answers %u: not used", master,
               hello->id);
@@ -176,7 +200,8 @@ void server_master_receive(struct server *server, struct server_peer *peer, bool
         server->refused_messages++;
         return;
     }
-    if (is_too_old(server, peer->features) || is_of_former_masters(server, message)) {
+    const struct server_levels *levels = on_link ? &peer->link_levels : &peer->conn_levels;
+    if (is_too_old(server, levels->build) || is_of_former_masters(server, message)) {
         server->refused_messages++;
         return;
     }
@@ -215,13 +240,20 @@ static bool may_hear(const struct server *server, const struct server_peer *peer
            (is_answer && !uuid_is_zero(disk) && uuid_equal(disk, &peer->admitted_disk));
 }
 
+/* Judges the connection that a message would take: ours if it is open, else the accepted one. */
+static bool is_wrong_receiver(const struct server *server, const struct server_peer *peer)
+{
+    if (peer->is_linked)
+        return peer->link_id != peer->id || is_too_old(server, peer->link_levels.build);
+    return peer->conn != 0 && is_too_old(server, peer->conn_levels.build);
+}
+
 /* Takes the message over. */
 void server_master_send(struct server *server, uint32_t to, struct wire_message *message)
 {
     const struct server_peer *peer = server_peer_find(server, to);
     const struct uuid *disk = peer == NULL ? NULL : server_peer_disk(peer);
-    bool is_wrong = peer != NULL && ((peer->is_linked && peer->link_id != to) ||
-                                     is_too_old(server, peer->features));
+    bool is_wrong = peer != NULL && is_wrong_receiver(server, peer);
     if (is_wrong || (disk != NULL && !may_hear(server, peer, disk, message)))
         return;
     struct server_effect *effect = server_emit(server, SERVER_EFFECT_SEND_MASTER);
@@ -294,11 +326,6 @@ void server_change_masters(struct server *server, uint64_t id, uint32_t target, 
     server_step_raft(server, &event);
 }
 
-static uint32_t lower(uint32_t a, uint32_t b)
-{
-    return a < b ? a : b;
-}
-
 void server_found_at(struct server *server, uint32_t master, const char *address)
 {
     struct raft_configuration *found = &server->found;
@@ -351,7 +378,7 @@ static uint32_t server_masters_fill(const struct server *server,
                                      : 0,
             .features = is_self        ? lower(FEATURES_KNOWN, server->options.features_max)
                         : peer == NULL ? FEATURES_NONE
-                                       : lower(peer->features, peer->features_max),
+                                       : allowed_level(peer),
             .certificate_end_s = is_self        ? server->certificate_end_s
                                  : peer == NULL ? 0
                                                 : peer->certificate_end_s,

@@ -636,6 +636,47 @@ START_TEST(one_master_that_holds_the_level_back_is_enough)
 }
 END_TEST
 
+/* A connection that an earlier process of master `from` opened arrives now, and ends. */
+static void deliver_late_hello(uint32_t to, uint32_t from, const struct uuid *disk,
+                               uint32_t features)
+{
+    struct wire_hello hello = {.wire_version = WIRE_VERSION,
+                               .role = WIRE_ROLE_MASTER,
+                               .id = from,
+                               .incarnation = 1,
+                               .disk = *disk,
+                               .features = features,
+                               .features_max = features};
+    struct server_event event = {
+        .kind = SERVER_EVENT_CONNECTED, .conn = masters->next_conn++, .hello = &hello};
+    masters_event(masters, to, &event);
+    event = (struct server_event){.kind = SERVER_EVENT_DISCONNECTED, .conn = event.conn};
+    masters_event(masters, to, &event);
+}
+
+/* The follower was upgraded (0) or rolled back (1). It has lost its disk too, so it dials nobody
+ * and sends no further hello. */
+START_TEST(a_late_hello_does_not_decide_the_level)
+{
+    uint32_t before = _i == 0 ? FEATURES_NONE : FEATURES_KNOWN;
+    uint32_t now = _i == 0 ? FEATURES_KNOWN : FEATURES_NONE;
+    uint32_t leader = masters_wait_leader(masters);
+    uint32_t follower = follower_of(leader);
+    masters_run(masters, 1000000);
+    struct masters_one *one = masters_get(masters, follower);
+    masters_crash(masters, follower);
+    struct uuid old_disk = one->disk_id;
+    masters_wipe(masters, follower);
+    one->features = now;
+    masters_start(masters, follower);
+    masters_run(masters, 1000000);
+    deliver_late_hello(leader, follower, &old_disk, before);
+    found_chain();
+    masters_run(masters, 3000000);
+    ck_assert_uint_eq(level_of(leader), now);
+}
+END_TEST
+
 START_TEST(one_master_alone_serves)
 {
     masters_free(masters);
@@ -675,6 +716,7 @@ int main(void)
     tcase_add_test(tcase, a_master_of_an_older_release_is_sent_away_once_the_level_is_on);
     tcase_add_test(tcase, an_old_log_is_no_news);
     tcase_add_test(tcase, one_master_that_holds_the_level_back_is_enough);
+    tcase_add_loop_test(tcase, a_late_hello_does_not_decide_the_level, 0, 2);
     tcase_add_test(tcase, one_master_alone_serves);
     suite_add_tcase(suite, tcase);
     SRunner *runner = srunner_create(suite);
