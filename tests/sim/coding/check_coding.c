@@ -74,6 +74,35 @@ static void visit_chunk(struct survey *survey, const struct kv_scan *record)
         check_stripe(survey, &stub);
 }
 
+static bool is_placeholder(const struct kv *store, struct cn_chunk_name name)
+{
+    struct cn_key key = cn_key_chunk(name.chain, name.upload, name.index);
+    struct buf *record = NULL;
+    bool is_equal = kv_get(store, CN_FAMILY_CHUNKS, cn_key_slice(&key), &record) == ERR_OK &&
+                    record != NULL && slice_equal(buf_slice(record), cn_chunk_placeholder());
+    buf_unref(record);
+    return is_equal;
+}
+
+/* Half a replica may have placeholders for a run. Then only the CODED record has its stubs, and
+ * holders that miss one of their fragments are still told that it is live (R105). */
+static void visit_coded_record(struct survey *survey, const struct kv_scan *record)
+{
+    struct cn_attempt attempt;
+    struct cn_coding_value value;
+    if (!cn_attempt_key_decode(record->key, &attempt) ||
+        cn_coding_key_bucket(record->key) != cn_coding_bucket(CN_CODING_CODED) ||
+        !cn_coding_record_decode(record->value, &value, NULL))
+        return;
+    struct cn_chunk_name name = {bytes_get_u32(record->key.data), attempt.upload, attempt.first};
+    for (; name.index < attempt.end; name.index++) {
+        struct wire_stub stub;
+        if (cn_coded_stub(&attempt, value.items, name.index, &stub).length > 0 &&
+            is_outdated(&stub) && is_placeholder(record->kv, name))
+            (void)map_put(&survey->damaged, stub.stripe.group, stripe_find(&stub.stripe));
+    }
+}
+
 static const struct cm_bucket *bucket_with_id(const struct cm_state *state, uint64_t id)
 {
     for (uint32_t i = 0; i < state->bucket_count; i++)
@@ -249,8 +278,12 @@ static struct survey check_stripes(struct world *world, struct text *flaw)
     text_clear(flaw);
     map_init(&survey.stubs);
     map_init(&survey.damaged);
-    for (uint32_t chain = 0; chain < survey.state->chain_count; chain++)
-        walk(&survey, &survey.state->chains[chain].active, 0, CN_FAMILY_CHUNKS, visit_chunk);
+    for (uint32_t chain = 0; chain < survey.state->chain_count; chain++) {
+        const struct plan_row *row = &survey.state->chains[chain].active;
+        walk(&survey, row, 0, CN_FAMILY_CHUNKS, visit_chunk);
+        if (chain_may_lack_chunks(chain))
+            walk(&survey, row, 0, CN_FAMILY_OBJECTS, visit_coded_record);
+    }
     return survey;
 }
 
