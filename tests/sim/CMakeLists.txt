@@ -151,6 +151,9 @@ endforeach()
 # A chain restarts with placeholders for a run, and the lost history has deleted all its fragments but a stale holder's.
 add_test(NAME sim_lost_3721001575 COMMAND catena-sim --seed 3721001575)
 set_tests_properties(sim_lost_3721001575 PROPERTIES TIMEOUT 120 LABELS sim)
+# A chain restart brings back an expired claim, whose holder renews it. Another had the lock in the lost history.
+add_test(NAME sim_revived_3722000273 COMMAND catena-sim --seed 3722000273)
+set_tests_properties(sim_revived_3722000273 PROPERTIES TIMEOUT 120 LABELS sim)
 # Promise 11: full links cost no replica.
 add_test(NAME sim_overload COMMAND catena-sim --overload --seed 1 --worlds 12)
 set_tests_properties(sim_overload PROPERTIES TIMEOUT 300 LABELS sim COST 500)

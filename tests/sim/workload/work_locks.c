@@ -152,8 +152,11 @@ static void renewed(void *self, const struct cl_effect *effect)
         renew(holder, holder->when_renewed);
         return;
     }
-    claim->until_us =
-        holder->actor.called_us + (uint64_t)claim->ttl_ms * (1000000 - 2 * SIM_DRIFT_PPM) / 1000;
+    /* A restart may bring back a claim that had ended, so a later renewal does not show that the
+     * lease has lasted in between. */
+    if (!restarted_since(topic_place(key_of(holder->lock)), claim->called_us))
+        claim->until_us = holder->actor.called_us +
+                          (uint64_t)claim->ttl_ms * (1000000 - 2 * SIM_DRIFT_PPM) / 1000;
     holder->when_renewed(holder);
 }
 
