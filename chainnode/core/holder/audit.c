@@ -83,8 +83,10 @@ void cn_audit_doubt_sum(struct cn_core *core, struct cn_slot *slot)
 {
     slot->is_sum_doubted = true;
     (void)cn_slot_change(core, slot, CN_SLOT_SAVE, &slot->name.stripe);
-    if (!slot->is_held)
+    if (!slot->is_held) {
+        cn_audit_cancel(slot); /* a recount begins anew */
         return;
+    }
     cn_audit_begin(core, slot);
     slot->audit->is_outdated = slot->audited.length != 0;
 }
@@ -96,6 +98,7 @@ void cn_audit_cancel(struct cn_slot *slot)
     slot->audit = NULL;
     slot->audited.length = 0;
     slot->recount = (struct cn_slot_sum){0};
+    slot->has_recount_failed = false;
 }
 
 /* ---- asking ---- */
@@ -282,7 +285,7 @@ static void adopt_recount(struct cn_core *core, struct cn_slot *slot)
     if (slot->is_sum_doubted || memcmp(&slot->sum, &slot->recount, sizeof slot->sum) != 0)
         (void)cn_slot_change(core, slot, CN_SLOT_SAVE, &slot->name.stripe);
     slot->sum = slot->recount;
-    slot->is_sum_doubted = slot->audit->is_outdated;
+    slot->is_sum_doubted = slot->audit != NULL && slot->audit->is_outdated;
 }
 
 /* Merges as many names as a page has, so it never passes the end of a page that was cut off.
@@ -359,6 +362,31 @@ void cn_audit_step(struct cn_core *core, struct cn_slot *slot)
     } else if (audit->is_at_end && !cn_audit_has_missing(slot)) {
         finish(core, slot);
     }
+}
+
+void cn_audit_recount_former(struct cn_core *core, struct cn_slot *slot)
+{
+    PRE(!slot->is_held && slot->audit == NULL);
+    struct cn_holder *holder = cn_holder(core);
+    /* With no batch in flight, the records agree with the sum. */
+    if (!slot->is_sum_doubted || slot->has_recount_failed || !list_is_empty(&holder->writing) ||
+        !cn_holder_is_due(core, holder->next_page_us))
+        return;
+    uint32_t limit = cn_stripes_per_page(core);
+    uint32_t counted = 0;
+    struct kv_scan scan = cn_slot_scan(core, &slot->name, CN_SCOPE_SLOT, slot->audited);
+    for (; counted < limit && cn_slot_scan_next(&scan); counted++) {
+        const struct cn_fragment_name name = cn_fragment_name_of(scan.key);
+        slot->audited = cn_fragment_key(CN_FRAGMENTS, &name, CN_SCOPE_STRIPE);
+        cn_slot_sum_add(&slot->recount, scan.key, kv_scan_length(&scan), 1);
+    }
+    slot->has_recount_failed = kv_scan_end(&scan) != ERR_OK;
+    holder->next_page_us = core->now_us + ((uint64_t)NAME_US * limit);
+    cn_holder_wake(core, holder->next_page_us);
+    if (counted == limit || slot->has_recount_failed)
+        return;
+    adopt_recount(core, slot);
+    cn_audit_cancel(slot);
 }
 
 bool cn_audit_has_missing(const struct cn_slot *slot)

@@ -11,13 +11,16 @@
  * running audit that has already compared some names is followed by another: the reason for this
  * call may concern one of those. */
 void cn_audit_begin(struct cn_core *core, struct cn_slot *slot);
-/* Records of the slot may have vanished. Its names are compared now, or whenever it is held next,
- * whatever interrupts that. */
+/* Records of the slot may have vanished. Its names are compared, or only recounted while it is not
+ * held, whatever interrupts that. */
 void cn_audit_doubt_sum(struct cn_core *core, struct cn_slot *slot);
 void cn_audit_cancel(struct cn_slot *slot);
 /* Forgets the answers for the current page, because the group has changed. */
 void cn_audit_ask_again(struct cn_slot *slot);
 void cn_audit_step(struct cn_core *core, struct cn_slot *slot);
+/* A slot that is not held has no audit, and may stay for long. If its sum is doubted, this counts
+ * one more page of its own records, and corrects the sum after the last. */
+void cn_audit_recount_former(struct cn_core *core, struct cn_slot *slot);
 void cn_recv_fragment_listed(struct cn_core *core, const struct cn_event *event);
 
 /* The stripes of the last page that the slot lacks. The audit goes on when all have been taken. */

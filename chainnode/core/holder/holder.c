@@ -145,6 +145,8 @@ static bool has_successor(const struct cn_core *core, const struct cn_slot *slot
  * more before the deletion. */
 static void step_former(struct cn_core *core, struct cn_slot *slot)
 {
+    if (!slot->is_gone)
+        cn_audit_recount_former(core, slot);
     if (slot->changes > 0)
         return;
     if (slot->is_gone) {

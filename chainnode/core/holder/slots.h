@@ -47,7 +47,7 @@ struct cn_slot {
     struct cn_marks unconfirmed;
     struct cn_marks wanted;
     /* The sum may count records that have vanished, so equal sums prove nothing. It is stored with
-     * the sum, and only a comparison of all names clears it (R109). */
+     * the sum, and only a recount of all names clears it (R109). */
     bool is_sum_doubted;
     bool is_dirty; /* the batch that is being built has to store the sum */
 
@@ -61,6 +61,7 @@ struct cn_slot {
     uint64_t next_audit_us;         /* the last one lacked a sibling's answer; 0: it did not */
     struct cn_fragment_key audited; /* the last key that it has compared; empty: none */
     struct cn_slot_sum recount;     /* of the fragments up to that key */
+    bool has_recount_failed;        /* a former slot has keys that could not be read */
     bool is_behind;                 /* it has had to add fragments since it found sums to differ */
     bool is_listed;                 /* an audit has compared all names since `since` */
     /* Its rebuild, or its comparison or hand-back in this epoch, has ended and is durable. */

@@ -371,6 +371,34 @@ START_TEST(a_scrub_covers_a_slot_whose_move_is_called_off)
 }
 END_TEST
 
+START_TEST(a_scrub_corrects_the_count_of_a_former_holder)
+{
+    for (unsigned is_scrubbed_first = 0; is_scrubbed_first <= 1; is_scrubbed_first++) {
+        group_begin(GROUP_STRIPES);
+        uint64_t bytes = group_counts(1).stored_bytes;
+        group_lose(GROUP_STRIPES - 2, 0);
+        group.is_lost[WIRE_FRAGMENT_LISTED][1] = true;
+        group.is_lost[WIRE_FRAGMENT_LISTED][GROUP_SPARE] = true; /* so the slot is not released */
+        if (is_scrubbed_first)
+            tell(1, (struct cn_event){.kind = CN_EVENT_FRAGMENTS_SCRUBBED});
+        group_assign(0, GROUP_SPARE);
+        if (!is_scrubbed_first)
+            tell(1, (struct cn_event){.kind = CN_EVENT_FRAGMENTS_SCRUBBED});
+        group_wait(2);
+        ck_assert_uint_eq(group_counts(1).stored, GROUP_STRIPES - 1);
+        ck_assert_uint_lt(group_counts(1).stored_bytes, bytes);
+
+        /* The result is durable, and a restart does not count again. */
+        group_lose(0, 0);
+        group_stop(1);
+        group_start(1);
+        group_wait(2);
+        ck_assert_uint_eq(group_counts(1).stored, GROUP_STRIPES - 1);
+        group_end();
+    }
+}
+END_TEST
+
 START_TEST(a_comparison_is_repeated_until_every_running_sibling_has_answered)
 {
     group_begin(6);
@@ -531,6 +559,7 @@ SUITE_MAIN("chain_fragment_store", an_acknowledged_fragment_survives_a_power_los
            the_comparison_after_a_scrub_survives_restarts,
            a_new_process_flags_sums_only_if_the_level_that_it_has_stored_allows_it,
            a_scrub_covers_a_slot_whose_move_is_called_off,
+           a_scrub_corrects_the_count_of_a_former_holder,
            a_comparison_is_repeated_until_every_running_sibling_has_answered,
            corruption_on_every_holder_is_repaired,
            a_lost_stripe_is_reported_across_restarts_and_heals_if_a_fault_passes,
