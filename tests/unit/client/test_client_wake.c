@@ -6,6 +6,7 @@
 #include <stdbool.h>
 #include <stdlib.h>
 
+#include "base/contract.h"
 #include "client/io/call.h"
 #include "client/io/client.h"
 #include "client/io/engine.h"
@@ -72,10 +73,28 @@ uint32_t __wrap_transport_take(struct transport *transport, struct transport_eve
     return count;
 }
 
+/* Another thread may have become the engine after this one. Then it has taken the call. */
+static bool is_call_still_queued(void)
+{
+    bool is_queued = false;
+    pthread_mutex_lock(&client->engine);
+    pthread_mutex_lock(&client->mutex);
+    LIST_FOREACH (node, &client->queue) {
+        const struct call *queued = CONTAINER_OF(node, struct call, node);
+        is_queued = is_queued || slice_equal(queued->submit.key, slice_of_text("k"));
+    }
+    pthread_mutex_unlock(&client->mutex);
+    pthread_mutex_unlock(&client->engine);
+    transport_wake(client->transport); /* for what others have left while the engine was locked */
+    return is_queued;
+}
+
 void __wrap_transport_sleep(struct transport *transport, uint64_t timeout_us)
 {
-    if (is_left)
+    if (is_left && is_call_still_queued())
         atomic_store(&was_slept_over, true);
+    else if (is_left)
+        atomic_store(&is_wanted, true); /* this attempt has shown nothing */
     is_left = false;
     is_own = true;
     __real_transport_sleep(transport, timeout_us);
