@@ -325,6 +325,30 @@ START_TEST(an_object_that_was_left_out_of_the_queue_is_coded_after_a_restart)
 }
 END_TEST
 
+START_TEST(an_object_that_was_left_out_of_the_queue_is_coded_by_the_child_of_a_split)
+{
+    set_policy((struct wire_coding_policy){.k = 2, .m = 1, .after_s = 5});
+    put_object("z", 1, 2); /* the unreadable range begins after its QUEUED record */
+    reconfigure("1");
+    world_advance(world, 500000);
+    struct cn_key key = cn_key_coding(0, CN_CODING_QUEUED + 1);
+    world->are_disks_broken = true;
+    kv_memory_cut(world->nodes[1].store, CN_FAMILY_OBJECTS, cn_key_slice(&key), ERR_CORRUPT);
+    scrub(1);
+    put_object("a", 2, 2);
+    world->rows[0].write_floor = 2; /* so the parent cannot order the scan itself */
+    reconfigure("1");
+    kv_memory_mend(world->nodes[1].store);
+    scrub(1);
+    ck_assert(world_split_now(world));
+    ck_assert_uint_eq(world_chain_of(world, "a"), 1);
+    world->rows[1].write_floor = 1;
+    world_freeze(world, 1, false); /* a new epoch */
+    world_advance(world, 8000000);
+    assert_object("a", 2, 2, 2);
+}
+END_TEST
+
 START_TEST(a_head_that_is_being_replaced_admits_no_write_that_it_cannot_queue)
 {
     set_policy((struct wire_coding_policy){.k = 2, .m = 1, .after_s = 5});
@@ -706,6 +730,7 @@ int main(void)
         a_decoded_run_is_not_coded_again_while_its_record_is_hidden,
         an_object_that_was_written_while_the_queue_was_unreadable_is_coded_later,
         an_object_that_was_left_out_of_the_queue_is_coded_after_a_restart,
+        an_object_that_was_left_out_of_the_queue_is_coded_by_the_child_of_a_split,
         a_head_that_is_being_replaced_admits_no_write_that_it_cannot_queue,
         a_resumed_pass_over_versions_does_not_trust_an_early_end,
         a_repair_takes_no_stub_from_a_stale_replica,

@@ -399,6 +399,32 @@ START_TEST(a_scrub_corrects_the_count_of_a_former_holder)
 }
 END_TEST
 
+START_TEST(a_former_holder_whose_keys_cannot_be_read_keeps_its_count)
+{
+    group_begin(GROUP_STRIPES);
+    struct kv_memory *store = group.world->nodes[1].store;
+    uint64_t bytes = group_counts(1).stored_bytes;
+    const struct cn_fragment_name name = {group.stripes[GROUP_STRIPES / 2]->stub.stripe, 0};
+    struct cn_fragment_key key = cn_fragment_key(CN_FRAGMENTS, &name, CN_SCOPE_STRIPE);
+    group_lose(GROUP_STRIPES - 2, 0);
+    group.is_lost[WIRE_FRAGMENT_LISTED][1] = true;
+    group.is_lost[WIRE_FRAGMENT_LISTED][GROUP_SPARE] = true; /* so the slot is not released */
+    group_assign(0, GROUP_SPARE);
+    kv_memory_cut(store, CN_FAMILY_CHUNKS, cn_fragment_key_slice(&key), ERR_CORRUPT);
+    tell(1, (struct cn_event){.kind = CN_EVENT_FRAGMENTS_SCRUBBED});
+    group_wait(2);
+    ck_assert_uint_eq(group_counts(1).stored, GROUP_STRIPES);
+    ck_assert_uint_eq(group_counts(1).stored_bytes, bytes);
+    ck_assert_uint_eq(kv_memory_cuts_met(store), 1); /* it does not keep trying */
+
+    kv_memory_mend(store);
+    tell(1, (struct cn_event){.kind = CN_EVENT_FRAGMENTS_SCRUBBED});
+    group_wait(2);
+    ck_assert_uint_eq(group_counts(1).stored, GROUP_STRIPES - 1);
+    group_end();
+}
+END_TEST
+
 START_TEST(a_comparison_is_repeated_until_every_running_sibling_has_answered)
 {
     group_begin(6);
@@ -560,6 +586,7 @@ SUITE_MAIN("chain_fragment_store", an_acknowledged_fragment_survives_a_power_los
            a_new_process_flags_sums_only_if_the_level_that_it_has_stored_allows_it,
            a_scrub_covers_a_slot_whose_move_is_called_off,
            a_scrub_corrects_the_count_of_a_former_holder,
+           a_former_holder_whose_keys_cannot_be_read_keeps_its_count,
            a_comparison_is_repeated_until_every_running_sibling_has_answered,
            corruption_on_every_holder_is_repaired,
            a_lost_stripe_is_reported_across_restarts_and_heals_if_a_fault_passes,

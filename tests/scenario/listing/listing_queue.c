@@ -62,13 +62,18 @@ static uint32_t works_count(void)
     return count;
 }
 
-static struct cn_work *run_slice(void)
+static struct cn_work *run_slice_on(const struct kv *kv)
 {
     ck_assert(!list_is_empty(&tail()->works));
     struct cn_work *work = CONTAINER_OF(list_first(&tail()->works), struct cn_work, link);
     list_remove(&work->link);
-    cn_work_run(work, &tail()->kv);
+    cn_work_run(work, kv);
     return work;
+}
+
+static struct cn_work *run_slice(void)
+{
+    return run_slice_on(&tail()->kv);
 }
 
 static void report_slice(struct cn_work *work)
@@ -281,6 +286,42 @@ START_TEST(a_delete_during_a_scan_does_not_excuse_a_missed_record)
 }
 END_TEST
 
+static unsigned puts_left;
+
+static struct kv_iterator *iterate_after_a_put(void *context, unsigned family, struct slice from,
+                                               struct slice to)
+{
+    char key[16];
+    if (family == CN_FAMILY_OBJECTS && puts_left > 0) {
+        puts_left--;
+        put(text_format(key, sizeof key, "z%u", (unsigned)world->next_request));
+    }
+    return tail()->kv.ops->iterate_heads(context, family, from, to);
+}
+
+/* A put changes the count during each of the scan's first `openings`. */
+static uint64_t list_during_puts(unsigned openings)
+{
+    restart_tail(); /* it has no count in memory */
+    struct kv_ops ops = *tail()->kv.ops;
+    ops.iterate_heads = iterate_after_a_put;
+    const struct kv kv = {.ops = &ops, .context = tail()->kv.context};
+    uint64_t request = ask();
+    for (puts_left = openings; works_count() > 0;)
+        report_slice(run_slice_on(&kv));
+    ck_assert_uint_eq(puts_left, 0);
+    return request;
+}
+
+START_TEST(a_listing_whose_count_keeps_changing_is_retried_once_and_then_refused)
+{
+    enum { OPENINGS = 2 * 16 };
+    ck_assert_uint_eq(items_of(list_during_puts(OPENINGS - 1)), KEYS + OPENINGS - 1);
+    assert_refused(world, list_during_puts(OPENINGS), ERR_BUSY);
+    ck_assert(!world_view(world, TAIL, 0).is_damaged);
+}
+END_TEST
+
 START_TEST(a_count_that_changes_during_its_probe_is_not_kept)
 {
     restart_tail();
@@ -310,6 +351,7 @@ int main(void)
         writes_around_a_scan_are_not_taken_for_lost_records,
         a_put_before_a_scan_does_not_make_up_for_a_missed_record,
         a_delete_during_a_scan_does_not_excuse_a_missed_record,
+        a_listing_whose_count_keeps_changing_is_retried_once_and_then_refused,
         a_count_that_changes_during_its_probe_is_not_kept,
     };
     return fixture_run("listing_queue", tests, ARRAY_COUNT(tests), set_up);
