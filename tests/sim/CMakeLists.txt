@@ -154,6 +154,9 @@ set_tests_properties(sim_lost_3721001575 PROPERTIES TIMEOUT 120 LABELS sim)
 # A chain restart brings back an expired claim, whose holder renews it. Another had the lock in the lost history.
 add_test(NAME sim_revived_3722000273 COMMAND catena-sim --seed 3722000273)
 set_tests_properties(sim_revived_3722000273 PROPERTIES TIMEOUT 120 LABELS sim)
+# The node of a chain restart dies before it takes over, and the masters are rebuilt before the order is repeated.
+add_test(NAME sim_repeated_3724001970 COMMAND catena-sim --seed 3724001970)
+set_tests_properties(sim_repeated_3724001970 PROPERTIES TIMEOUT 120 LABELS sim)
 # Promise 11: full links cost no replica.
 add_test(NAME sim_overload COMMAND catena-sim --overload --seed 1 --worlds 12)
 set_tests_properties(sim_overload PROPERTIES TIMEOUT 300 LABELS sim COST 500)

@@ -8,6 +8,7 @@
 
 #include "chainnode/core/cn_core.h"
 #include "config_master/core/state/cm_state.h"
+#include "tests/sim/check/restarts.h"
 #include "tests/sim/event/events.h"
 #include "tests/sim/fault/faults.h"
 #include "wire/admin.h"
@@ -93,6 +94,13 @@ static const struct plan_row *newest_row(const struct cm_chain *chain)
     return chain->has_decided ? &chain->decided : &chain->active;
 }
 
+/* The masters' mark_since cannot tell: a rebuild, or a restore from an older backup, loses it. */
+static bool was_restarted(uint32_t chain)
+{
+    uint32_t cursor = 0;
+    return restarts_next_of_chain(chain, &cursor) != NULL;
+}
+
 /* The chosen node died before it took the chain over. It cannot start the chain by itself (R33) if
  * its row never became active, or if it has no complete copy. */
 static bool needs_another_order(struct world *world, const struct cm_chain *chain)
@@ -100,7 +108,7 @@ static bool needs_another_order(struct world *world, const struct cm_chain *chai
     const struct plan_row *row = newest_row(chain);
     const struct sim_process *node = process_find(world, SIM_NODE, row->members[0].node);
     struct cn_chain_view view;
-    if (chain->mark_since == 0 || row->members_count != 1 || sim_node_core(node) == NULL ||
+    if (!was_restarted(row->chain) || row->members_count != 1 || sim_node_core(node) == NULL ||
         node->hello.incarnation == row->members[0].incarnation)
         return false;
     if (chain->has_decided && !cm_row_has_node(&chain->active, node->id))
