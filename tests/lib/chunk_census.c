@@ -19,7 +19,8 @@ struct census {
     const struct kv *kv;
     uint32_t chain;
     struct map uploads;
-    struct cn_multi_key open; /* the multipart upload whose parts come next */
+    struct cn_multi_key open;                    /* the multipart upload whose parts come next */
+    bool (*has_lost_owner)(struct id128 upload); /* may be NULL */
     struct text *fault;
 };
 
@@ -120,6 +121,8 @@ static bool find_chunk(struct census *census, unsigned family, struct slice key,
     (void)value;
     struct id128 id = id128_get(key.data + 4);
     struct upload *upload = find(census, id);
+    if (upload == NULL && census->has_lost_owner != NULL && census->has_lost_owner(id))
+        return true;
     if (upload == NULL)
         complain(census, "its chunks belong to nobody", id);
     else if (!upload->is_purged && bytes_get_u32(key.data + 20) >= upload->chunks)
@@ -148,9 +151,16 @@ static void walk(struct census *census, unsigned family,
 
 bool chunk_census(const struct kv *kv, uint32_t chain, struct text *ret_fault)
 {
+    return chunk_census_after_loss(kv, chain, NULL, ret_fault);
+}
+
+bool chunk_census_after_loss(const struct kv *kv, uint32_t chain,
+                             bool (*has_lost_owner)(struct id128 upload), struct text *ret_fault)
+{
     static const unsigned families[] = {CN_FAMILY_OBJECTS, CN_FAMILY_UPLOADS, CN_FAMILY_MULTI,
                                         CN_FAMILY_PURGE};
-    struct census census = {.kv = kv, .chain = chain, .fault = ret_fault};
+    struct census census = {
+        .kv = kv, .chain = chain, .has_lost_owner = has_lost_owner, .fault = ret_fault};
     map_init(&census.uploads);
     for (unsigned i = 0; i < ARRAY_COUNT(families); i++)
         walk(&census, families[i], name_row);

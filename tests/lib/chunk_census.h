@@ -6,6 +6,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "base/id128.h"
 #include "base/kv.h"
 
 struct text;
@@ -13,5 +14,8 @@ struct text;
 /* Of one chain of a chain node's store. False: *ret_fault says what is wrong. Chunks that wait for
  * their purge are named by that. */
 bool chunk_census(const struct kv *kv, uint32_t chain, struct text *ret_fault);
+/* The same, but nothing has to name an upload for which `has_lost_owner` is true. */
+bool chunk_census_after_loss(const struct kv *kv, uint32_t chain,
+                             bool (*has_lost_owner)(struct id128 upload), struct text *ret_fault);
 
 #endif

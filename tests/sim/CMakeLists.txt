@@ -157,6 +157,9 @@ set_tests_properties(sim_revived_3722000273 PROPERTIES TIMEOUT 120 LABELS sim)
 # The node of a chain restart dies before it takes over, and the masters are rebuilt before the order is repeated.
 add_test(NAME sim_repeated_3724001970 COMMAND catena-sim --seed 3724001970)
 set_tests_properties(sim_repeated_3724001970 PROPERTIES TIMEOUT 120 LABELS sim)
+# The last replica replaces an unreadable record of an object with chunks, whose space does not return.
+add_test(NAME sim_ownerless_3725503935 COMMAND catena-sim --seed 3725503935)
+set_tests_properties(sim_ownerless_3725503935 PROPERTIES TIMEOUT 120 LABELS sim)
 # Promise 11: full links cost no replica.
 add_test(NAME sim_overload COMMAND catena-sim --overload --seed 1 --worlds 12)
 set_tests_properties(sim_overload PROPERTIES TIMEOUT 300 LABELS sim COST 500)

@@ -4,13 +4,16 @@
 #include "tests/sim/fault/fault_reads.h"
 
 #include "base/contract.h"
+#include "chainnode/core/chunks/references.h"
 #include "chainnode/core/format/key_list.h"
+#include "chainnode/core/types/cn_internal.h"
 #include "config_master/core/state/cm_state.h"
 #include "tests/sim/coding/coding.h"
 #include "tests/sim/event/events.h"
 #include "tests/sim/fault/faults.h"
 
 enum { SECTOR_RECORDS_MAX = 8, READS_BEFORE_MAX = 300, LOOK_US = 3000000 };
+enum { OWNERLESS_MAX = 1024 };
 
 static struct {
     const struct sim_process *sector_node; /* NULL: there is no sector */
@@ -23,7 +26,46 @@ static struct {
         enum err err;
         bool has_failed;
     } nodes[SIM_NODES_MAX + 1];
+    struct id128 ownerless[OWNERLESS_MAX]; /* see fault_reads_has_lost_owner */
+    uint32_t ownerless_count;
 } reads;
+
+/* ---- records that are replaced unread ---- */
+
+bool fault_reads_has_lost_owner(struct id128 upload)
+{
+    for (uint32_t i = 0; i < reads.ownerless_count; i++)
+        if (id128_equal(reads.ownerless[i], upload))
+            return true;
+    return false;
+}
+
+/* The sector has failed the node's read of this key. */
+static void note_if_skipped(const struct fault_reader *reader, unsigned family, struct slice key)
+{
+    const struct cn_core *core = sim_node_core(reader->node);
+    struct cn_chain_view view;
+    if (core == NULL || !core->may_skip || !cn_core_view(core, core->updated_chain, &view) ||
+        view.role != CN_ROLE_SINGLE)
+        return;
+    struct buf *value = NULL;
+    struct cn_references references;
+    struct cn_reference reference;
+    if (kv_get(&reader->inner, family, key, &value) != ERR_OK || value == NULL)
+        return;
+    bool is_decoded = cn_references_of_record(family, key, buf_slice(value), &references);
+    while (is_decoded && cn_references_next(&references, &reference)) {
+        if (fault_reads_has_lost_owner(reference.upload))
+            continue;
+        PRE(reads.ownerless_count < OWNERLESS_MAX);
+        reads.ownerless[reads.ownerless_count++] = reference.upload;
+        world_trace(reader->node->world,
+                    "%s: applies an entry over the unreadable owner of upload %016llx%016llx",
+                    reader->node->name, (unsigned long long)reference.upload.high,
+                    (unsigned long long)reference.upload.low);
+    }
+    buf_unref(value);
+}
 
 /* ---- the store ---- */
 
@@ -59,6 +101,8 @@ static enum err get(void *context, unsigned family, struct slice key, struct buf
 {
     const struct fault_reader *reader = context;
     enum err err = inject(reader, family, key, &key);
+    if (err == ERR_CORRUPT)
+        note_if_skipped(reader, family, key);
     return err != ERR_OK ? err
                          : reader->inner.ops->get(reader->inner.context, family, key, ret_value);
 }
@@ -68,6 +112,8 @@ static enum err get_head(void *context, unsigned family, struct slice key, struc
 {
     const struct fault_reader *reader = context;
     enum err err = inject(reader, family, key, &key);
+    if (err == ERR_CORRUPT)
+        note_if_skipped(reader, family, key);
     return err != ERR_OK ? err
                          : reader->inner.ops->get_head(reader->inner.context, family, key, ret_head,
                                                        ret_rest);
