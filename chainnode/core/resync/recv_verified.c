@@ -131,12 +131,21 @@ static void keep_ranges(struct cn_core *core, struct cn_chain *chain,
     cn_proof_want(core, chain);
 }
 
-/* A doubt has come up during the verification, or a LOSS entry has changed the checksum. */
+/* R159: inherited entries may have been made for other records than this replica has. One that
+ * adds a change to a feed may replace a change of a lost history, which the checksum does not
+ * notice, and leave the following ones without a ledger. */
+static bool precedes_inherited(const struct cn_chain *chain, const struct cn_verified *verified)
+{
+    return chain->content.is_loss_accepted && verified->position.lsn < chain->inherited;
+}
+
+/* A doubt has come up during the verification, or entries have made its result useless. */
 static bool is_outdated(const struct cn_chain *chain, const struct cn_verified *verified)
 {
     return (verified->has_skipped_values && cn_proof_is_in_doubt(chain)) ||
            (cn_is_serving(chain) && (verified->position.lsn < chain->loss_lsns.applied ||
-                                     verified->position.lsn < chain->loss_lsns.ordered));
+                                     verified->position.lsn < chain->loss_lsns.ordered ||
+                                     precedes_inherited(chain, verified)));
 }
 
 void cn_recv_verified(struct cn_core *core, const struct cn_event *event)

@@ -207,6 +207,47 @@ START_TEST(cursors_outlast_a_restore_of_the_masters_and_notice_a_later_restart)
 }
 END_TEST
 
+static bool loses_ranges_and_marks(struct world *of, const struct world_message *message,
+                                   void *context)
+{
+    (void)of;
+    (void)context;
+    return message->message.type != WIRE_SYNC_ITEMS && message->message.type != WIRE_MARK;
+}
+
+/* R159. Node 2 has three changes of a lost history. Its pending entry replaces the first of them,
+ * and sets the ledger back before the other two. */
+START_TEST(half_a_replica_is_verified_after_its_pending_entries_are_applied)
+{
+    reconfigure("2");
+    put_each("cde");
+    world_advance(world, SETTLE_US);
+    restart_from(0, 1);
+    world_restart(world, 2);
+    push_map();
+    world_advance(world, 10 * SETTLE_US);
+    begin_resync(2);
+    world->filter = loses_ranges_and_marks;
+    put_each("f");
+    struct cn_chain_view joiner = world_view(world, 2, 0);
+    ck_assert_uint_lt(joiner.committed, joiner.applied.lsn);
+    order_restart(0, 2);
+    world_push_all(world);
+    world_flush(world);
+    world_verify_now(world, 2);
+    world_advance(world, 10 * SETTLE_US);
+    uint64_t cursor = open_watch();
+    put_each("gh");
+    world_scrub(world, 2, 0);
+    world_advance(world, SETTLE_US);
+    ck_assert_uint_eq(world->nodes[2].flags[0] & WIRE_REPORT_ROTTEN, 0);
+    ck_assert_str_eq(read_on(&cursor), "gh");
+    world_row_push(world, 0, "2", 3);
+    world_advance(world, 10 * SETTLE_US);
+    ck_assert(world->rows[0].is_synced);
+}
+END_TEST
+
 int main(void)
 {
     const TTest *tests[] = {
@@ -220,6 +261,7 @@ int main(void)
         below_level_10_a_cursor_is_the_bare_number,
         a_cursor_without_a_stamp_lasts_until_a_restart,
         cursors_outlast_a_restore_of_the_masters_and_notice_a_later_restart,
+        half_a_replica_is_verified_after_its_pending_entries_are_applied,
     };
     return fixture_run("chain_restart_feeds", tests, ARRAY_COUNT(tests), set_up);
 }

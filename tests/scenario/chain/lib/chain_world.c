@@ -369,6 +369,13 @@ void world_scrub(struct world *world, uint32_t node, uint32_t chain)
     verify(world, &world->nodes[node], chain, 0, CN_DEPTH_ALL);
 }
 
+void world_verify_now(struct world *world, uint32_t id)
+{
+    struct world_node *node = &world->nodes[id];
+    PRE(node->verify_token != 0);
+    verify(world, node, node->verify_chain, node->verify_token, node->verify_depth);
+}
+
 void world_complete_store(struct world *world, uint32_t id)
 {
     struct world_node *node = &world->nodes[id];

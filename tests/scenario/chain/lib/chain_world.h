@@ -192,6 +192,8 @@ void world_run(struct world *world);
 void world_advance(struct world *world, uint64_t us);
 bool world_step_message(struct world *world); /* the next one; false: none */
 void world_complete_store(struct world *world, uint32_t node);
+/* Runs the verification that the node has asked for, without waiting for its stores to complete. */
+void world_verify_now(struct world *world, uint32_t id);
 /* The node reads and verifies everything that it has of the chain. */
 void world_scrub(struct world *world, uint32_t node, uint32_t chain);
 void world_flush(struct world *world);
