@@ -1,5 +1,5 @@
 add_library(catena_chain_world STATIC lib/chain_world.c lib/world_clients.c lib/world_misses.c lib/world_multi.c
-                                      lib/world_orders.c lib/world_split.c lib/world_works.c)
+                                      lib/world_orders.c lib/world_split.c lib/world_views.c lib/world_works.c)
 target_link_libraries(catena_chain_world PUBLIC catena_cn_core catena_test_lib catena_test_census)
 catena_unit_test(chain_update LIBS catena_chain_world)
 catena_unit_test(chain_reconfigure LIBS catena_chain_world)
