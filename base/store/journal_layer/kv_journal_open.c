@@ -2,6 +2,7 @@
 #include "base/contract.h"
 #include "base/store/journal_layer/kv_journal_internal.h"
 #include "base/store/journal_layer/kv_walk.h"
+#include "base/store/rocksdb/kv_witness.h"
 #include "base/store/space/kv_headroom.h"
 #include "base/store/space/kv_space.h"
 #include "base/system/clock.h"
@@ -135,6 +136,9 @@ enum err kv_journal_open(struct kv_journal *journal, struct kv_rocksdb *db,
     kv_rocksdb_batch_init(&journal->passed, db);
     if (!journal->is_on_disk)
         return ERR_OK;
+    /* RocksDB has begun a new manifest, and the journal has the writes of the flushes to come. */
+    if (!journal->is_read_only)
+        kv_witness_record_manifest(kv_rocksdb_directory(db));
     struct text path;
     uint64_t begun_us = clock_monotonic_us();
     struct journal_end end = {0};

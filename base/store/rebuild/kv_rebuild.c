@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "base/store/kv_store_internal.h"
+#include "base/store/recover/kv_mend_wal.h"
 #include "base/store/recover/kv_recover.h"
 #include "base/store/recover/kv_recover_internal.h"
 #include "base/store/value_layer/kv_values.h"
@@ -34,6 +35,25 @@ static bool exists(const char *path)
     return lstat(path, &status) == 0;
 }
 
+/* RocksDB makes a store's WAL first, and then lists the families one by one. If a crash cuts that
+ * off, the next opening adds the rest. A write would have left bytes in the WAL, a newer file of
+ * the WAL, an SST file or a journal. */
+static bool is_half_made(const struct kv_source *source, const struct kv_manifest *manifest)
+{
+    bool is_unused = manifest->is_cut_short && manifest->may_be_torn &&
+                     manifest->last_sequence == 0 && source->tables.count == 0 &&
+                     source->number_max < manifest->next_number &&
+                     !kv_has_journal_files(source->directory);
+    for (size_t i = 0; i < source->logs.count && is_unused; i++) {
+        char name[KV_NAME_BYTES];
+        char path[PATH_MAX];
+        struct stat status;
+        (void)kv_path(source->directory, kv_log_name(source->logs.items[i], name), path);
+        is_unused = stat(path, &status) == 0 && status.st_size == 0;
+    }
+    return is_unused;
+}
+
 /* Without other files, RocksDB has been interrupted while it made the store. */
 enum err kv_rebuild_is_due(const char *directory, bool *ret_is_due, char *ret_text,
                            size_t text_size)
@@ -44,7 +64,8 @@ enum err kv_rebuild_is_due(const char *directory, bool *ret_is_due, char *ret_te
     enum err err = kv_source_open(directory, &source);
     if (err == ERR_OK && source.tables.count + source.logs.count > 0) {
         err = kv_manifest_read(&source, &manifest);
-        *ret_is_due = !manifest.is_intact || manifest.lacks_current;
+        *ret_is_due =
+            manifest.lacks_current || !(manifest.is_intact || is_half_made(&source, &manifest));
     }
     kv_manifest_release(&manifest);
     kv_source_release(&source);

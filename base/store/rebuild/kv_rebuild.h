@@ -20,8 +20,8 @@
 struct kv_rebuild;
 
 /* Before a store is opened. True: its manifest is damaged or cut short. RocksDB may take that for a
- * torn write, open an older state, and delete the newer SST files. After an error that is not
- * known. */
+ * torn write, open an older state, and delete the newer SST files. A torn end does not count if the
+ * journal covers it, or if the store was never written to. After an error that is not known. */
 enum err kv_rebuild_is_due(const char *directory, bool *ret_is_due, char *ret_text,
                            size_t text_size);
 

@@ -29,7 +29,8 @@ catena_unit_test(test_work_pool LIBS catena_node_io)
 target_link_options(test_work_pool PRIVATE -Wl,--wrap=pthread_create)
 catena_unit_test(test_peers LIBS catena_node_io catena_test_lib SOURCES ../../transport/harness.c)
 catena_unit_test(test_recovery LIBS catena_node_io catena_test_files)
-target_link_options(test_recovery PRIVATE -Wl,--wrap=file_write,--wrap=fsetxattr,--wrap=journal_begin)
+target_link_options(test_recovery PRIVATE -Wl,--wrap=file_write,--wrap=fsetxattr,--wrap=journal_begin
+                    -Wl,--wrap=kv_rocksdb_flush_all)
 catena_unit_test(test_rebuild LIBS catena_node_io catena_test_files)
 catena_unit_test(test_verifier LIBS catena_node_io catena_chain_world catena_test_files)
 catena_unit_test(test_supervisor LIBS catena_node_parts catena_transport

@@ -6,6 +6,8 @@
 #include <unistd.h>
 
 #include "base/store/journal/journal_format.h"
+#include "base/store/rebuild/kv_rebuild.h"
+#include "base/store/rocksdb/kv_rocksdb.h"
 #include "base/system/file.h"
 #include "base/text.h"
 #include "chainnode/core/format/disk_chains.h"
@@ -28,12 +30,14 @@ static uint64_t versions[CHAINS][KEYS];
 static const struct uuid cluster = {{1}};
 
 static bool is_crashing;      /* a checkpoint gets no further than its flush */
+static bool crashes_in_flush; /* is_crashing begins with the next flush */
 static enum err seal_failure; /* ERR_IO comes after the file has got its name */
 
 // NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp)
 __typeof__(file_write) __real_file_write, __wrap_file_write;
 __typeof__(fsetxattr) __real_fsetxattr, __wrap_fsetxattr;
 __typeof__(journal_begin) __real_journal_begin, __wrap_journal_begin;
+__typeof__(kv_rocksdb_flush_all) __real_kv_rocksdb_flush_all, __wrap_kv_rocksdb_flush_all;
 
 enum err __wrap_file_write(const char *path, struct slice contents)
 {
@@ -54,16 +58,27 @@ enum err __wrap_journal_begin(struct journal *journal, uint64_t oldest, struct s
 {
     return is_crashing ? ERR_NO_SPACE : __real_journal_begin(journal, oldest, rows, ret_place);
 }
+
+enum err __wrap_kv_rocksdb_flush_all(struct kv_rocksdb *db, bool wait, char *ret_text,
+                                     size_t text_size)
+{
+    is_crashing = is_crashing || crashes_in_flush;
+    return __real_kv_rocksdb_flush_all(db, wait, ret_text, text_size);
+}
 // NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp)
 
-static void open_store(void)
+static enum err try_to_open_store(void)
 {
     struct families families;
     families_layout(directory, MEMORY, MEMORY, &families);
     families.options.journal = true;
     families.options.never_compacts = true;
-    ck_assert_msg(kv_store_open(&families.options, &store, text, sizeof text) == ERR_OK, "%s",
-                  text);
+    return kv_store_open(&families.options, &store, text, sizeof text);
+}
+
+static void open_store(void)
+{
+    ck_assert_msg(try_to_open_store() == ERR_OK, "%s", text);
     kv = kv_store_interface(store);
 }
 
@@ -117,6 +132,7 @@ static void set_up(void)
 static void tear_down(void)
 {
     kv_store_close(store);
+    store = NULL;
     temp_directory_remove(directory);
 }
 
@@ -309,6 +325,89 @@ START_TEST(a_crash_in_a_flush_costs_nothing_even_without_a_checksum)
         ck_assert_uint_eq(result.incomplete_count, 0);
         ck_assert(state_of(0).committed.lsn == 3 && has(CN_FAMILY_SESSIONS, cn_key_session(0, 3)));
         expect(1, true, false, "xxxx");
+        tear_down();
+    }
+}
+END_TEST
+
+/* Each start has a new manifest, and flushes what it has replayed. */
+START_TEST(a_crash_in_the_flush_of_a_start_is_no_damage)
+{
+    set_up();
+    is_crashing = true;
+    write_version(0, 0, KEYS, 3);
+    kv_store_close(store);
+    store = NULL;
+    is_crashing = false;
+    crashes_in_flush = true;
+    ck_assert_int_eq(try_to_open_store(), ERR_NO_SPACE);
+    is_crashing = crashes_in_flush = false;
+    cut_manifest(manifest_boundary(1) + 10);
+    ck_assert(recover(REBUILD_IF_DUE).is_done == !has_attributes());
+    ck_assert(state_of(0).committed.lsn == 3 && has(CN_FAMILY_SESSIONS, cn_key_session(0, 3)));
+    expect(0, true, false, "xxxx");
+    expect(1, true, false, "xxxx");
+    tear_down();
+}
+END_TEST
+
+enum use { USE_NONE, USE_WRITE, USE_FLUSH };
+
+/* A store of which only RocksDB has made its part. Its manifest ends with a record per family. */
+static void make_bare_store(enum use use)
+{
+    const struct kv_rocksdb_family families[] = {{.name = "meta", .write_buffer_bytes = MEMORY},
+                                                 {.name = "objects", .write_buffer_bytes = MEMORY}};
+    char path[PATH_BYTES];
+    struct kv_rocksdb *db = NULL;
+    temp_directory_make(directory, sizeof directory);
+    const struct kv_rocksdb_options options = {
+        .directory = text_format(path, sizeof path, "%s/store", directory),
+        .families = families,
+        .family_count = 2,
+        .create = true,
+        .cache_bytes = MEMORY,
+        .sizes = {MEMORY, MEMORY, MEMORY, MEMORY, MEMORY, MEMORY}};
+    ck_assert_int_eq(directory_make(path), ERR_OK);
+    ck_assert_int_eq(kv_rocksdb_open(&options, &db, text, sizeof text), ERR_OK);
+    if (use != USE_NONE)
+        ck_assert_int_eq(kv_rocksdb_put_setting(db, "key", "value", NULL, 0), ERR_OK);
+    if (use == USE_FLUSH)
+        ck_assert_int_eq(kv_rocksdb_flush_all(db, true, NULL, 0), ERR_OK);
+    kv_rocksdb_close(db);
+}
+
+START_TEST(a_crash_while_the_store_is_made_is_no_damage)
+{
+    static const off_t kept_bytes[] = {2, 7, 20};
+    for (unsigned family = 1; family <= 2; family++)
+        for (unsigned i = 0; i < sizeof kept_bytes / sizeof *kept_bytes; i++) {
+            make_bare_store(USE_NONE);
+            cut_manifest(manifest_boundary(family) + kept_bytes[i]);
+            ck_assert(!recover(REBUILD_IF_DUE).is_done);
+            write_version(0, 0, KEYS, 1);
+            ck_assert(!recover(REBUILD_IF_DUE).is_done);
+            expect(0, true, false, "xxxx");
+            tear_down();
+        }
+}
+END_TEST
+
+/* The write is in the WAL, or was in an SST file that is gone too. */
+START_TEST(the_same_cut_is_damage_once_something_was_written)
+{
+    char path[PATH_BYTES];
+    make_bare_store(USE_NONE);
+    off_t bytes = manifest_boundary(1) + 2;
+    tear_down();
+    for (enum use use = USE_WRITE; use <= USE_FLUSH; use++) {
+        bool is_due = false;
+        make_bare_store(use);
+        cut_manifest(bytes);
+        if (use == USE_FLUSH)
+            lose("default", 0);
+        text_format(path, sizeof path, "%s/store", directory);
+        ck_assert(kv_rebuild_is_due(path, &is_due, text, sizeof text) == ERR_OK && is_due);
         tear_down();
     }
 }
@@ -508,6 +607,9 @@ END_TEST
 SUITE_MAIN("recovery", a_guessed_list_of_files_counts_as_far_as_the_checksums_confirm_it,
            a_manifest_that_has_lost_whole_records_is_recovered,
            a_crash_in_a_flush_costs_nothing_even_without_a_checksum,
+           a_crash_in_the_flush_of_a_start_is_no_damage,
+           a_crash_while_the_store_is_made_is_no_damage,
+           the_same_cut_is_damage_once_something_was_written,
            a_guessed_list_of_files_does_not_count_without_a_checksum,
            a_damaged_manifest_is_not_opened_if_its_recovery_fails,
            a_store_is_not_opened_if_the_next_start_would_replace_it,
