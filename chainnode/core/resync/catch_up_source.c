@@ -2,6 +2,7 @@
 
 #include "base/bytes.h"
 #include "base/hash.h"
+#include "chainnode/core/chunks/attempts.h"
 #include "chainnode/core/chunks/references.h"
 #include "chainnode/core/chunks/release.h"
 #include "chainnode/core/format/key_list.h"
@@ -11,6 +12,7 @@
 #include "chainnode/core/integrity/sync_rows.h"
 #include "chainnode/core/integrity/sync_state.h"
 #include "chainnode/core/integrity/verify.h"
+#include "chainnode/core/state/state.h"
 
 enum {
     COLD_READS = 256,      /* per message of the first round; clients wait for them */
@@ -129,7 +131,21 @@ static bool has_chunks(const struct cn_core *core, const struct cn_chain *chain,
     return !references.is_corrupt;
 }
 
-/* An absent chunk is skipped: the abort or release that deleted it comes later in the log. */
+/* Whether an absent chunk is a lost stub: its CODED record would have gone before it (R99). After a
+ * restart, such a record proves nothing (R100). */
+static bool is_lost_stub(const struct cn_core *core, const struct cn_chain *chain,
+                         struct cn_chunk_name name)
+{
+    struct wire_stub decoded;
+    struct buf *stub = cn_current_stub(&core->kv, name, &decoded);
+    bool is_lost = stub != NULL && !cn_is_restarted_since(chain, decoded.stripe.attempt) &&
+                   !cn_may_be_released(core, chain->id, name.upload);
+    buf_unref(stub);
+    return is_lost;
+}
+
+/* An absent chunk is skipped: the abort or release that deleted it comes later in the log. A lost
+ * stub is not, or the joining replica would keep the bytes that it replaced (R101). */
 static bool add_chunk(struct cn_core *core, struct cn_chain *chain, struct slice key)
 {
     struct cn_chunk_name name;
@@ -137,7 +153,7 @@ static bool add_chunk(struct cn_core *core, struct cn_chain *chain, struct slice
     if (!cn_chunk_name_of(key, &name))
         return false;
     enum err err = cn_chunk_read(&core->kv, name, &record);
-    if (err == ERR_CORRUPT)
+    if (err == ERR_CORRUPT || (err == ERR_NOT_FOUND && is_lost_stub(core, chain, name)))
         (void)cn_bad_add(core, chain, name.upload, name.index);
     else if (err != ERR_OK)
         return err == ERR_NOT_FOUND;

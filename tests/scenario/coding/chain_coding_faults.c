@@ -473,6 +473,25 @@ START_TEST(a_returning_replica_catches_up_on_stubs)
 }
 END_TEST
 
+/* Node 3 returns with the bytes of both chunks. Their object is older than the key log. */
+START_TEST(a_returning_replica_gets_a_stub_that_its_source_has_lost)
+{
+    set_policy((struct wire_coding_policy){.k = 2, .m = 1, .after_s = 5});
+    put_object("a", 1, 2);
+    world_advance(world, 1000000);
+    reconfigure("12");
+    world_advance(world, 5000000);
+    come_to_rest();
+    struct cn_key key = cn_key_chunk(0, (struct id128){.low = 1}, 0);
+    world->are_disks_broken = true;
+    ck_assert(kv_memory_lose(world->nodes[2].store, CN_FAMILY_CHUNKS, cn_key_slice(&key)));
+    join("3");
+    world_advance(world, 4000000);
+    ck_assert_uint_eq(assert_chunk(3, (struct cn_chunk_name){0, {.low = 1}, 0}), 2);
+    assert_object("a", 1, 2, 2);
+}
+END_TEST
+
 static bool delays_joiner(struct world *of, const struct world_message *message, void *context)
 {
     (void)of;
@@ -737,6 +756,7 @@ int main(void)
         a_placeholder_replaces_an_outdated_stub,
         a_split_does_not_copy_bytes_that_await_their_stub,
         a_returning_replica_catches_up_on_stubs,
+        a_returning_replica_gets_a_stub_that_its_source_has_lost,
         late_entries_meet_the_stubs_of_a_resync,
         late_stubs_meet_the_pending_entries_of_a_resync,
         a_split_moves_no_fragment_and_leaks_none,
