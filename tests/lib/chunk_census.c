@@ -19,8 +19,8 @@ struct census {
     const struct kv *kv;
     uint32_t chain;
     struct map uploads;
-    struct cn_multi_key open;                    /* the multipart upload whose parts come next */
-    bool (*has_lost_owner)(struct id128 upload); /* may be NULL */
+    struct cn_multi_key open; /* the multipart upload whose parts come next */
+    bool (*has_lost_owner)(uint32_t chain, struct id128 upload); /* may be NULL */
     struct text *fault;
 };
 
@@ -121,7 +121,8 @@ static bool find_chunk(struct census *census, unsigned family, struct slice key,
     (void)value;
     struct id128 id = id128_get(key.data + 4);
     struct upload *upload = find(census, id);
-    if (upload == NULL && census->has_lost_owner != NULL && census->has_lost_owner(id))
+    if (upload == NULL && census->has_lost_owner != NULL &&
+        census->has_lost_owner(census->chain, id))
         return true;
     if (upload == NULL)
         complain(census, "its chunks belong to nobody", id);
@@ -155,7 +156,8 @@ bool chunk_census(const struct kv *kv, uint32_t chain, struct text *ret_fault)
 }
 
 bool chunk_census_after_loss(const struct kv *kv, uint32_t chain,
-                             bool (*has_lost_owner)(struct id128 upload), struct text *ret_fault)
+                             bool (*has_lost_owner)(uint32_t chain, struct id128 upload),
+                             struct text *ret_fault)
 {
     static const unsigned families[] = {CN_FAMILY_OBJECTS, CN_FAMILY_UPLOADS, CN_FAMILY_MULTI,
                                         CN_FAMILY_PURGE};

@@ -16,6 +16,7 @@ struct text;
 bool chunk_census(const struct kv *kv, uint32_t chain, struct text *ret_fault);
 /* The same, but nothing has to name an upload for which `has_lost_owner` is true. */
 bool chunk_census_after_loss(const struct kv *kv, uint32_t chain,
-                             bool (*has_lost_owner)(struct id128 upload), struct text *ret_fault);
+                             bool (*has_lost_owner)(uint32_t chain, struct id128 upload),
+                             struct text *ret_fault);
 
 #endif

@@ -160,6 +160,9 @@ set_tests_properties(sim_repeated_3724001970 PROPERTIES TIMEOUT 120 LABELS sim)
 # The last replica replaces an unreadable record of an object with chunks, whose space does not return.
 add_test(NAME sim_ownerless_3725503935 COMMAND catena-sim --seed 3725503935)
 set_tests_properties(sim_ownerless_3725503935 PROPERTIES TIMEOUT 120 LABELS sim)
+# A stale replica does the same to a part when it applies its log, and the chain is restarted from it.
+add_test(NAME sim_ownerless_3729013112 COMMAND catena-sim --seed 3729013112)
+set_tests_properties(sim_ownerless_3729013112 PROPERTIES TIMEOUT 120 LABELS sim)
 # Promise 11: full links cost no replica.
 add_test(NAME sim_overload COMMAND catena-sim --overload --seed 1 --worlds 12)
 set_tests_properties(sim_overload PROPERTIES TIMEOUT 300 LABELS sim COST 500)

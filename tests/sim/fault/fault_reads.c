@@ -8,12 +8,19 @@
 #include "chainnode/core/format/key_list.h"
 #include "chainnode/core/types/cn_internal.h"
 #include "config_master/core/state/cm_state.h"
+#include "tests/sim/check/restarts.h"
 #include "tests/sim/coding/coding.h"
 #include "tests/sim/event/events.h"
 #include "tests/sim/fault/faults.h"
 
 enum { SECTOR_RECORDS_MAX = 8, READS_BEFORE_MAX = 300, LOOK_US = 3000000 };
 enum { OWNERLESS_MAX = 1024 };
+
+struct ownerless {
+    struct id128 upload;
+    uint32_t stale_node;  /* whose stale replica replaced the owner; 0: the last replica did */
+    uint64_t stale_epoch; /* of the last entry of that stale replica */
+};
 
 static struct {
     const struct sim_process *sector_node; /* NULL: there is no sector */
@@ -26,17 +33,40 @@ static struct {
         enum err err;
         bool has_failed;
     } nodes[SIM_NODES_MAX + 1];
-    struct id128 ownerless[OWNERLESS_MAX]; /* see fault_reads_has_lost_owner */
+    struct ownerless ownerless[OWNERLESS_MAX]; /* see fault_reads_has_lost_owner */
     uint32_t ownerless_count;
 } reads;
 
 /* ---- records that are replaced unread ---- */
 
-bool fault_reads_has_lost_owner(struct id128 upload)
+static bool is_restarted_from(uint32_t chain, const struct ownerless *item)
 {
-    for (uint32_t i = 0; i < reads.ownerless_count; i++)
-        if (id128_equal(reads.ownerless[i], upload))
+    uint32_t cursor = 0;
+    for (const struct restart *restart; (restart = restarts_next_of_chain(chain, &cursor)) != NULL;)
+        if (restart->epoch > item->stale_epoch && (restart->nodes & 1U << item->stale_node) != 0)
             return true;
+    return false;
+}
+
+bool fault_reads_has_lost_owner(uint32_t chain, struct id128 upload)
+{
+    for (uint32_t i = 0; i < reads.ownerless_count; i++) {
+        const struct ownerless *item = &reads.ownerless[i];
+        if (id128_equal(item->upload, upload) &&
+            (item->stale_node == 0 || is_restarted_from(chain, item)))
+            return true;
+    }
+    return false;
+}
+
+static bool is_noted(const struct ownerless *item)
+{
+    for (uint32_t i = 0; i < reads.ownerless_count; i++) {
+        const struct ownerless *other = &reads.ownerless[i];
+        if (id128_equal(other->upload, item->upload) && other->stale_node == item->stale_node &&
+            other->stale_epoch == item->stale_epoch)
+            return true;
+    }
     return false;
 }
 
@@ -45,9 +75,15 @@ static void note_if_skipped(const struct fault_reader *reader, unsigned family, 
 {
     const struct cn_core *core = sim_node_core(reader->node);
     struct cn_chain_view view;
-    if (core == NULL || !core->may_skip || !cn_core_view(core, core->updated_chain, &view) ||
-        view.role != CN_ROLE_SINGLE)
+    if (core == NULL || !core->may_skip || !cn_core_view(core, core->updated_chain, &view))
         return;
+    struct ownerless item = {0};
+    if (view.role == CN_ROLE_NONE) {
+        item.stale_node = reader->node->id;
+        item.stale_epoch = view.applied.epoch;
+    } else if (view.role != CN_ROLE_SINGLE) {
+        return;
+    }
     struct buf *value = NULL;
     struct cn_references references;
     struct cn_reference reference;
@@ -55,10 +91,11 @@ static void note_if_skipped(const struct fault_reader *reader, unsigned family, 
         return;
     bool is_decoded = cn_references_of_record(family, key, buf_slice(value), &references);
     while (is_decoded && cn_references_next(&references, &reference)) {
-        if (fault_reads_has_lost_owner(reference.upload))
+        item.upload = reference.upload;
+        if (is_noted(&item))
             continue;
         PRE(reads.ownerless_count < OWNERLESS_MAX);
-        reads.ownerless[reads.ownerless_count++] = reference.upload;
+        reads.ownerless[reads.ownerless_count++] = item;
         world_trace(reader->node->world,
                     "%s: applies an entry over the unreadable owner of upload %016llx%016llx",
                     reader->node->name, (unsigned long long)reference.upload.high,
