@@ -163,6 +163,9 @@ set_tests_properties(sim_ownerless_3725503935 PROPERTIES TIMEOUT 120 LABELS sim)
 # A stale replica does the same to a part when it applies its log, and the chain is restarted from it.
 add_test(NAME sim_ownerless_3729013112 COMMAND catena-sim --seed 3729013112)
 set_tests_properties(sim_ownerless_3729013112 PROPERTIES TIMEOUT 120 LABELS sim)
+# A restore records a restart, and with coding policies a replica that is behind it applies entries that a failover dropped.
+add_test(NAME sim_replayed_3730506155 COMMAND catena-sim --seed 3730506155)
+set_tests_properties(sim_replayed_3730506155 PROPERTIES TIMEOUT 120 LABELS sim)
 # Promise 11: full links cost no replica.
 add_test(NAME sim_overload COMMAND catena-sim --overload --seed 1 --worlds 12)
 set_tests_properties(sim_overload PROPERTIES TIMEOUT 300 LABELS sim COST 500)
