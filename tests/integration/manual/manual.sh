@@ -5,8 +5,8 @@ set -u
 . "$(dirname "$0")/../lib/skip.sh"
 if [ "${INSIDE:-}" != yes ]; then
     namespaces=-nm
-    unshare "$namespaces" true 2>/dev/null || namespaces=-rnm
-    unshare "$namespaces" -pf --mount-proc true 2>/dev/null || no_namespaces
+    unshare "$namespaces" ip link set lo up 2>/dev/null || namespaces=-rnm
+    unshare "$namespaces" -pf --mount-proc ip link set lo up 2>/dev/null || no_namespaces
     INSIDE=yes exec unshare "$namespaces" "$0" "$@"
 fi
 # shellcheck source=tests/integration/lib/daemons.sh
