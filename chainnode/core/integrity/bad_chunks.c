@@ -274,6 +274,24 @@ void cn_bad_chunks_found(struct cn_core *core, struct cn_chain *chain,
     CN_DAMAGE(core)->due_us = core->now_us;
 }
 
+void cn_bad_chunks_note(struct cn_core *core, struct cn_chain *chain,
+                        const struct cn_verified *verified)
+{
+    bool has_all_names = cn_verified_has_records(verified) && !verified->is_syncing;
+    uint64_t count = 0;
+    for (uint32_t i = 0; i < verified->bad_chunks_count; i++) {
+        const struct cn_found_chunk *found = &verified->bad_chunks[i];
+        if (!found->is_new || (found->is_missing && verified->is_syncing))
+            continue;
+        count++;
+        if (found->owner != NULL || !has_all_names)
+            (void)cn_bad_add(core, chain, found->upload, found->index);
+    }
+    if (verified->has_more_bad_chunks &&
+        (!verified->is_syncing || verified->damaged_chunks > count))
+        CN_BAD_CHUNKS(chain)->is_overflowed = true;
+}
+
 /* ---- batches ---- */
 
 static void remove_range(struct cn_core *core, struct slice from, struct slice to)

@@ -38,6 +38,10 @@ bool cn_bad_scan_next(struct cn_core *core, struct kv_scan *scan);
 /* Takes the findings of a verification. `token` is that of the VERIFY effect, 0 for a scrub. */
 void cn_bad_chunks_found(struct cn_core *core, struct cn_chain *chain,
                          const struct cn_verified *verified, uint64_t token);
+/* The same for a verification that is not judged, because the replica does not serve or has changed
+ * since. It only adds entries, and none for the chunks that a half-copied replica lacks. */
+void cn_bad_chunks_note(struct cn_core *core, struct cn_chain *chain,
+                        const struct cn_verified *verified);
 
 /* The last step in filling a batch: the list follows what the batch does to chunks, and its changes
  * go into the same batch. True: the batch must be synced, because a lost entry would let the

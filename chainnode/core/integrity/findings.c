@@ -56,7 +56,7 @@ static struct upload *make(struct cn_findings *findings, struct id128 id)
     return upload;
 }
 
-static void add(struct cn_findings *findings, struct id128 upload, uint32_t index, bool is_new)
+static void add(struct cn_findings *findings, struct cn_found_chunk chunk)
 {
     if (findings->count == CHUNKS_MAX) {
         findings->is_overflowed = true;
@@ -64,9 +64,8 @@ static void add(struct cn_findings *findings, struct id128 upload, uint32_t inde
     }
     if (findings->chunks == NULL)
         findings->chunks = mem_alloc(CHUNKS_MAX * sizeof *findings->chunks);
-    (void)make(findings, upload);
-    findings->chunks[findings->count++] =
-        (struct cn_found_chunk){.upload = upload, .index = index, .is_new = is_new};
+    (void)make(findings, chunk.upload);
+    findings->chunks[findings->count++] = chunk;
 }
 
 struct cn_findings *cn_findings_new(const struct kv *kv, uint32_t chain)
@@ -79,7 +78,7 @@ struct cn_findings *cn_findings_new(const struct kv *kv, uint32_t chain)
     struct cn_chunk_name name;
     while (kv_scan_next(&listed))
         if (cn_bad_key_decode(listed.key, &name))
-            add(findings, name.upload, name.index, false);
+            add(findings, (struct cn_found_chunk){.upload = name.upload, .index = name.index});
     kv_scan_abandon(&listed); /* an entry that cannot be read stays without an owner */
     return findings;
 }
@@ -105,7 +104,7 @@ void cn_findings_free(struct cn_findings *findings)
 
 void cn_findings_corrupt(struct cn_findings *findings, struct id128 upload, uint32_t index)
 {
-    add(findings, upload, index, true);
+    add(findings, (struct cn_found_chunk){.upload = upload, .index = index, .is_new = true});
 }
 
 void cn_findings_incomplete(struct cn_findings *findings, struct id128 upload)
@@ -195,7 +194,9 @@ static void add_missing(struct cn_findings *findings, const struct upload *uploa
             kv_iterator_pass_damaged(&findings->kv, chunks.iterator, &chunks.key))
             (void)cn_chunk_name_of(chunks.key, &present);
         for (; next < present.index && !findings->is_overflowed; next++)
-            add(findings, upload->id, next, true);
+            add(findings,
+                (struct cn_found_chunk){
+                    .upload = upload->id, .index = next, .is_new = true, .is_missing = true});
         next = present.index + 1;
     }
     kv_scan_abandon(&chunks); /* the core reads each chunk again before it acts */

@@ -78,6 +78,12 @@ void cn_old_copy_joins(struct cn_core *core, const struct cn_chain *chain)
         CN_OLD_COPY(core)->is_given_up = false;
 }
 
+bool cn_old_copy_is_being_deleted(const struct cn_core *core, const struct cn_chain *chain)
+{
+    const struct cn_old_copy *copy = CN_OLD_COPY(core);
+    return copy->is_given_up && copy->is_marked && copy->chain == chain->id;
+}
+
 uint64_t cn_old_copy_due_us(const struct cn_core *core)
 {
     if (!CN_OLD_COPY(core)->is_given_up ||

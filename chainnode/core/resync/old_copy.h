@@ -11,6 +11,7 @@ void cn_old_copy_ordered(struct cn_core *core, const struct wire_beat_reply *rep
 /* The node has a role in the chain again: what was given up before says nothing any more. The copy
  * makes the rows that are left those of its source (R26). */
 void cn_old_copy_joins(struct cn_core *core, const struct cn_chain *chain);
+bool cn_old_copy_is_being_deleted(const struct cn_core *core, const struct cn_chain *chain);
 /* When the next part of one may be deleted; UINT64_MAX: not before something else happens. */
 uint64_t cn_old_copy_due_us(const struct cn_core *core);
 /* If it is due: marks the chain, to be written with this batch, or deletes rows. */

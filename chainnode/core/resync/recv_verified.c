@@ -8,6 +8,8 @@
 #include "chainnode/core/integrity/verify.h"
 #include "chainnode/core/replica/key_log.h"
 #include "chainnode/core/replica/rotten.h"
+#include "chainnode/core/replica/set_aside_table.h"
+#include "chainnode/core/resync/old_copy.h"
 #include "chainnode/core/resync/sync_source.h"
 #include "chainnode/core/resync/sync_target.h"
 #include "chainnode/core/state/state.h"
@@ -115,6 +117,19 @@ static void distrust_stale_replica(struct cn_chain *chain)
     chain->trust.is_damaged = true;
 }
 
+/* R59: a resync keeps a chunk unread unless it is listed (R45, R66), and only the next scrub would
+ * find it again. A replica that is leaving the disk may have lost the chunk since the snapshot, and
+ * then nothing would remove the entry. */
+static void note_corrupt_chunks(struct cn_core *core, struct cn_chain *chain,
+                                const struct cn_verified *verified)
+{
+    /* Until the masters answer, only cn_catch_up_is_on knows the level. */
+    bool has_list = cn_repair_is_on(core) || cn_catch_up_is_on(core);
+    if (has_list && verified->has_chain && chain->is_on_disk &&
+        !cn_old_copy_is_being_deleted(core, chain) && cn_set_aside_moving(core, chain->id) == NULL)
+        cn_bad_chunks_note(core, chain, verified);
+}
+
 /* The snapshot may be older than what was applied meanwhile. */
 static void keep_ranges(struct cn_core *core, struct cn_chain *chain,
                         const struct cn_verified *verified)
@@ -163,6 +178,7 @@ void cn_recv_verified(struct cn_core *core, const struct cn_event *event)
     if (is_heard && is_asked && chain->role == CN_ROLE_JOINER) {
         cn_target_judge(core, chain, event->verified);
     } else if (is_heard && is_outdated(chain, event->verified)) {
+        note_corrupt_chunks(core, chain, event->verified);
         cn_proof_want_now(core, chain);
     } else if (is_heard && cn_is_serving(chain) && !event->verified->is_syncing &&
                event->verified->has_chain) {
@@ -173,10 +189,11 @@ void cn_recv_verified(struct cn_core *core, const struct cn_event *event)
         judge(core, chain, event->verified);
         if (is_asked)
             keep_ranges(core, chain, event->verified);
-    } else if (is_heard && cn_catch_up_is_on(core) && event->verified->has_chain &&
-               !event->verified->is_syncing &&
-               (!cn_verified_has_records(event->verified) || event->verified->chunks_missing > 0)) {
-        distrust_stale_replica(chain);
+    } else if (is_heard) {
+        note_corrupt_chunks(core, chain, event->verified);
+        if (cn_catch_up_is_on(core) && event->verified->has_chain && !event->verified->is_syncing &&
+            (!cn_verified_has_records(event->verified) || event->verified->chunks_missing > 0))
+            distrust_stale_replica(chain);
     }
     if (!is_asked)
         return;

@@ -48,6 +48,7 @@ struct cn_found_chunk {
     struct id128 upload;
     uint32_t index;
     bool is_new;       /* found corrupt or missing; false: only listed as corrupt (bad_chunks.h) */
+    bool is_missing;   /* a record names it, and its key was not found */
     struct buf *owner; /* a struct cn_owner; NULL: no record names the chunk */
 };
 

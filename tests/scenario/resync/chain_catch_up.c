@@ -517,6 +517,85 @@ START_TEST(a_full_resync_replaces_a_chunk_that_is_known_to_be_corrupt)
 }
 END_TEST
 
+/* ---- corrupt chunks that a scrub finds while the replica does not serve ---- */
+
+static void scrub_corrupt_chunk(void)
+{
+    spoil(kv_memory_damage, 3, CN_FAMILY_CHUNKS, chunk_key(1));
+    world_scrub(world, 3, 0);
+    world_run(world);
+}
+
+static void assert_chunk_repaired(void)
+{
+    world_advance(world, 500000);
+    ck_assert(has_chunk(3, 1));
+    ck_assert(!world_view(world, 3, 0).has_bad_chunks);
+    ck_assert(world_same_rows(world, 0, 2, 3));
+}
+
+START_TEST(a_chunk_found_corrupt_in_a_stale_replica_is_repaired_after_its_catch_up)
+{
+    leave(3, "12");
+    scrub_corrupt_chunk();
+    world_crash(world, 3, 0);
+    world_start(world, 3);
+    join(3, "12", WIRE_RESYNC_RETURNED);
+    assert_chunk_repaired();
+}
+END_TEST
+
+START_TEST(a_chunk_found_corrupt_in_a_stale_replica_is_replaced_by_a_full_resync)
+{
+    keep_values_apart();
+    leave_with_an_older_disk();
+    keep_values_apart();
+    scrub_corrupt_chunk();
+    join(3, "12", WIRE_RESYNC_TOO_OLD);
+    assert_chunk_repaired();
+}
+END_TEST
+
+START_TEST(a_chunk_found_missing_in_a_stale_replica_is_remembered_across_a_restart)
+{
+    leave(3, "12");
+    spoil(kv_memory_lose, 3, CN_FAMILY_CHUNKS, chunk_key(1));
+    world_scrub(world, 3, 0);
+    world_run(world);
+    world_crash(world, 3, 0);
+    world_start(world, 3);
+    join(3, "12", WIRE_RESYNC_RETURNED);
+    assert_chunk_repaired();
+}
+END_TEST
+
+START_TEST(a_chunk_found_corrupt_during_a_catch_up_is_repaired)
+{
+    leave(3, "12");
+    put_many("new", 200, long_value());
+    last_delivered = 2;
+    offer(3, "12");
+    ck_assert(world_view(world, 3, 0).is_syncing);
+    scrub_corrupt_chunk();
+    finish(3, "12");
+    assert_chunk_repaired();
+}
+END_TEST
+
+START_TEST(a_chunk_found_corrupt_and_deleted_meanwhile_does_not_return)
+{
+    leave(3, "12");
+    scrub_corrupt_chunk();
+    expect(world_delete(world, 0, "large"), ERR_OK);
+    world_advance(world, PURGED_US);
+    join(3, "12", WIRE_RESYNC_RETURNED);
+    world_advance(world, PURGED_US);
+    ck_assert_uint_eq(world_rows(world, 3, CN_FAMILY_CHUNKS, 0), 0);
+    ck_assert(!world_view(world, 3, 0).has_bad_chunks);
+    ck_assert_str_eq(text_cstr(&world->alarms), "");
+}
+END_TEST
+
 /* ---- malformed input ---- */
 
 START_TEST(a_truncated_or_foreign_key_list_is_rejected)
@@ -581,6 +660,11 @@ int main(void)
         a_chunk_that_is_corrupt_at_the_source_survives,
         a_full_resync_reads_no_value_that_both_have,
         a_full_resync_replaces_a_chunk_that_is_known_to_be_corrupt,
+        a_chunk_found_corrupt_in_a_stale_replica_is_repaired_after_its_catch_up,
+        a_chunk_found_corrupt_in_a_stale_replica_is_replaced_by_a_full_resync,
+        a_chunk_found_missing_in_a_stale_replica_is_remembered_across_a_restart,
+        a_chunk_found_corrupt_during_a_catch_up_is_repaired,
+        a_chunk_found_corrupt_and_deleted_meanwhile_does_not_return,
         a_truncated_or_foreign_key_list_is_rejected,
         malformed_changes_are_rejected,
     };
