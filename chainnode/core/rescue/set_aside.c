@@ -301,8 +301,8 @@ void cn_set_aside_finish(struct cn_core *core, struct cn_chain *chain, struct cn
     aside->copy.state = WIRE_COPY_SET_ASIDE;
     cn_set_aside_put(aside, batch);
     cn_alarm(core, chain, "SET_ASIDE",
-             "this node has objects that were lost when the chain was restarted: catena admin "
-             "recover brings them back");
+             "this node has set aside objects that a restart of the chain may have dropped: "
+             "catena admin recover brings them back");
 }
 
 void cn_set_aside_unreadable(struct cn_core *core, struct cn_chain *chain,
