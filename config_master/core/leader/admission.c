@@ -11,12 +11,13 @@
 #include "config_master/core/leader/timeline.h"
 
 enum admission {
-    ADMISSION_ACCEPT,   /* the registered process */
-    ADMISSION_REGISTER, /* a new one, nothing speaks against it */
-    ADMISSION_HOLD,     /* not yet: the known one may be alive */
-    ADMISSION_REFUSE,   /* an impostor: stop */
-    ADMISSION_STAND_BY, /* a removed disk that nothing needs now (R148) */
-    ADMISSION_RENUMBER, /* a former disk of the node: restart with a higher incarnation (D59) */
+    ADMISSION_ACCEPT,    /* the registered process */
+    ADMISSION_REGISTER,  /* a new one, nothing speaks against it */
+    ADMISSION_HOLD,      /* not yet: the known one may be alive */
+    ADMISSION_CHALLENGE, /* not yet: it was removed, and may be dead (R148) */
+    ADMISSION_REFUSE,    /* an impostor: stop */
+    ADMISSION_STAND_BY,  /* a removed disk that nothing needs now (R148) */
+    ADMISSION_RENUMBER,  /* a former disk of the node: restart with a higher incarnation (D59) */
 };
 
 struct wire_message *cm_emit_beat_reply(struct cm_core *core, const struct cm_conn *conn,
@@ -94,6 +95,20 @@ static enum admission hold_or_refuse(struct cm_core *core, struct cm_live *live,
     return cm_has_answered(live, pretender->challenge) ? ADMISSION_REFUSE : ADMISSION_HOLD;
 }
 
+/* The last heartbeats of a dead process can arrive after its node was removed, and would bring it
+ * back as a node that is down. So a removed node has to show that it is alive. A master that
+ * has not seen the removal recognizes it by its echo or map, which only admission gives. */
+static enum admission register_or_challenge(struct cm_core *core, const struct wire_heartbeat *beat)
+{
+    struct cm_live *live = cm_live_add(core, beat->node);
+    if (live == NULL || (beat->echo == 0 && beat->map_version == 0 && !live->was_removed))
+        return ADMISSION_REGISTER;
+    if (live->return_challenge == 0)
+        live->return_challenge = cm_challenge_new(core);
+    /* A node that has heard a later term never echoes this one. */
+    return beat->echo >= live->return_challenge ? ADMISSION_REGISTER : ADMISSION_CHALLENGE;
+}
+
 static enum admission decide_donor(enum cm_donor donor, const char **ret_why)
 {
     static const char *const reasons[] = {
@@ -149,7 +164,7 @@ static enum admission decide(struct cm_core *core, const struct wire_heartbeat *
     }
     *ret_err = ERR_DUPLICATE_ID;
     if (known == NULL)
-        return ADMISSION_REGISTER;
+        return register_or_challenge(core, beat);
     struct cm_live *live = cm_live(core, beat->node);
     bool same_disk = uuid_equal(&known->disk, &beat->disk);
     if (cm_start_is_former_disk(known, beat)) {
@@ -274,6 +289,12 @@ bool cm_admit(struct cm_core *core, const struct cm_conn *conn, const struct wir
             why = "waiting for the heartbeat timeout of the previous process with this id";
         message->u.beat_reply.want_full_report = donor == CM_DONOR_UNREPORTED;
         message->u.beat_reply.text = cm_message_format(message, "node %u: %s", beat->node, why);
+        break;
+    }
+    case ADMISSION_CHALLENGE: {
+        struct wire_beat_reply *reply = &cm_emit_beat_reply(core, conn, beat, ERR_OK)->u.beat_reply;
+        reply->challenge = cm_live(core, beat->node)->return_challenge;
+        reply->history = WIRE_HISTORY_SHARED; /* a diverged node takes no challenge */
         break;
     }
     case ADMISSION_STAND_BY: {

@@ -18,6 +18,7 @@ void cm_detector_reset(struct cm_core *core)
         /* The obituary is a fact about a process that is gone, whoever leads. */
         struct cm_live kept = {.node = live->node,
                                .obituary = live->obituary,
+                               .was_removed = live->was_removed,
                                .stopped = live->stopped,
                                .down_us = live->down_us,
                                .maintenance_end_us = live->maintenance_end_us};
@@ -94,6 +95,7 @@ void cm_detector_removed(struct cm_core *core, uint32_t node)
         return;
     cm_live_begin(live, 0);
     *live = (struct cm_live){.node = node,
+                             .was_removed = true,
                              .older_lease_end_us = live->older_lease_end_us,
                              .state_proposal = live->state_proposal};
     for (uint32_t i = 0; i < core->book_count; i++)

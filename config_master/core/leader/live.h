@@ -136,7 +136,9 @@ struct cm_live {
     uint32_t moves;          /* the same for moves (D31) */
     uint32_t load;           /* memberships (scratch of the planner) */
     struct cm_pretender pretender;
-    bool obeys_others; /* masters that were restored later (R47) */
+    bool was_removed;          /* this master has seen a removal of this id; kept across terms */
+    uint64_t return_challenge; /* a removed node registers again once it echoes this (R148) */
+    bool obeys_others;         /* masters that were restored later (R47) */
     struct cm_disk disk;
     struct cm_space space;
     struct cm_node_profile profile; /* from its latest heartbeat, if has_profile */

@@ -1,1 +1,2 @@
 catena_unit_test(cm_retired LIBS catena_test_master)
+catena_unit_test(cm_removal LIBS catena_test_master)
