@@ -166,6 +166,9 @@ set_tests_properties(sim_ownerless_3729013112 PROPERTIES TIMEOUT 120 LABELS sim)
 # A restore records a restart, and with coding policies a replica that is behind it applies entries that a failover dropped.
 add_test(NAME sim_replayed_3730506155 COMMAND catena-sim --seed 3730506155)
 set_tests_properties(sim_replayed_3730506155 PROPERTIES TIMEOUT 120 LABELS sim)
+# A drain takes effect after its retry was refused. Then another node goes permanently, and too few are left.
+add_test(NAME sim_late_drain_3733000861 COMMAND catena-sim --seed 3733000861)
+set_tests_properties(sim_late_drain_3733000861 PROPERTIES TIMEOUT 120 LABELS sim)
 # Promise 11: full links cost no replica.
 add_test(NAME sim_overload COMMAND catena-sim --overload --seed 1 --worlds 12)
 set_tests_properties(sim_overload PROPERTIES TIMEOUT 300 LABELS sim COST 500)

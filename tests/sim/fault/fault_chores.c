@@ -20,6 +20,12 @@ static void chore_later(struct chore *chore, uint64_t us)
     world_plan(chore->world, us, chore_step, chore, 0);
 }
 
+static void give_up_drain(struct chore *chore)
+{
+    faults.was_drain_given_up[chore->node] = true;
+    chore->stage = CHORE_IDLE;
+}
+
 static void answered(void *context, const struct cl_effect *done)
 {
     struct chore *chore = context;
@@ -45,7 +51,7 @@ static void answered(void *context, const struct cl_effect *done)
         chore->stage = world_once_in(chore->world, 4) ? CHORE_NODE_UNDRAIN : CHORE_NODE_EMPTY;
     else if ((is_so && chore->stage == CHORE_NODE_UNDRAIN) ||
              (err == ERR_INVALID && chore->stage == CHORE_NODE_DRAIN))
-        chore->stage = CHORE_IDLE; /* the others are too few at the moment */
+        give_up_drain(chore); /* cancelled, or the others are too few at the moment */
     if (chore->stage != CHORE_IDLE)
         chore_later(chore, ASK_AGAIN_US);
 }
@@ -372,6 +378,7 @@ bool fault_drain(struct world *world)
     if (process_find(world, SIM_NODE, chore->node)->is_retired)
         return false;
     world_trace(world, "operator: node %u is to be drained", chore->node);
+    faults.was_drain_given_up[chore->node] = false;
     begin(world, chore, CHORE_NODE_DRAIN, 1);
     return true;
 }
@@ -387,6 +394,45 @@ static void drain_next(struct world *world, void *subject, uint64_t number)
     world_plan(world, world_draw(world, 100000, 2000000), drain_next, NULL, 0);
 }
 
+/* A node that drains against the operator's will, if the chains cannot be full without it; or 0. */
+static uint32_t find_needed_node(struct world *world)
+{
+    const struct cm_state *state = verify_leader_state(world);
+    uint32_t left = 0;
+    uint32_t found = 0;
+    for (uint32_t id = 1; state != NULL && id <= world->options.nodes; id++) {
+        const struct sim_process *process = process_find(world, SIM_NODE, id);
+        const struct cm_node *known = cm_state_node(state, id);
+        if (process->is_retired || process->is_donor)
+            continue;
+        if (known == NULL || !known->is_draining)
+            left++;
+        else if (faults.was_drain_given_up[id])
+            found = id;
+    }
+    return left < world->options.replicas ? found : 0;
+}
+
+/* A delayed order can begin a drain after a later one was refused, or after the drain was
+ * cancelled. The operator takes that node for a spare, and may take another one away. Chains then
+ * stay under-replicated until the operator cancels the drain, as `catena status` advises. */
+static void cancel_late_drains(struct world *world, void *subject, uint64_t number)
+{
+    (void)subject;
+    (void)number;
+    struct cl_submit submit = {.kind = CL_OP_ADMIN,
+                               .admin_op = WIRE_ADMIN_NODE_DRAIN,
+                               .deadline_us = ANSWER_US,
+                               .a = find_needed_node(world),
+                               .b = WIRE_DRAIN_END};
+    if (submit.a != 0) {
+        world_trace(world, "operator: node %u is needed, its drain is cancelled",
+                    (unsigned)submit.a);
+        sim_client_submit(fault_pick(world, SIM_CLIENT), &submit, ignored, NULL);
+    }
+    world_plan(world, ANSWER_US + ASK_AGAIN_US, cancel_late_drains, NULL, 0);
+}
+
 /* D31: the cluster shrinks and grows all the time. Only in some worlds, and in none of those that
  * seeds.c named as regressions before there were drains: these keep their stories. */
 void fault_drains_begin(struct world *world)
@@ -394,6 +440,7 @@ void fault_drains_begin(struct world *world)
     static const bool drains[11] = {[0] = true, [4] = true, [7] = true, [9] = true};
     if (world->options.drains || drains[world->options.seed % ARRAY_COUNT(drains)])
         drain_next(world, NULL, 0);
+    world_plan(world, world->options.duration_us, cancel_late_drains, NULL, 0);
 }
 
 /* Cases 36-39: each finds the identity of the other on its disk and does not start. */

@@ -46,6 +46,7 @@ struct faults {
     struct chore nodes;
     struct chore swap;
     bool was_removal_sent[SIM_NODES_MAX + 1];
+    bool was_drain_given_up[SIM_NODES_MAX + 1]; /* the latest drain was refused or cancelled */
 };
 
 /* One at a time in a program; the world holds no pointer to it. */
