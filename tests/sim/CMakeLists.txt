@@ -169,6 +169,9 @@ set_tests_properties(sim_replayed_3730506155 PROPERTIES TIMEOUT 120 LABELS sim)
 # A drain takes effect after its retry was refused. Then another node goes permanently, and too few are left.
 add_test(NAME sim_late_drain_3733000861 COMMAND catena-sim --seed 3733000861)
 set_tests_properties(sim_late_drain_3733000861 PROPERTIES TIMEOUT 120 LABELS sim)
+# The slot of a lost disk finds space for its rebuild only while the host of that disk's node reboots.
+add_test(NAME sim_lost_disk_3734511190 COMMAND catena-sim --seed 3734511190)
+set_tests_properties(sim_lost_disk_3734511190 PROPERTIES TIMEOUT 120 LABELS sim)
 # Promise 11: full links cost no replica.
 add_test(NAME sim_overload COMMAND catena-sim --overload --seed 1 --worlds 12)
 set_tests_properties(sim_overload PROPERTIES TIMEOUT 300 LABELS sim COST 500)

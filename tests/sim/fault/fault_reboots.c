@@ -94,6 +94,17 @@ static uint32_t steady_nodes(struct world *world, uint32_t host)
     return __builtin_popcount(nodes) > 1 ? nodes : 0;
 }
 
+/* A holder is a node with a particular disk (R111). A slot can still name a disk that its node has
+ * lost, if no node had space for the rebuild (R157). The reboot does not bring that disk back. */
+static bool is_outgoing_among(struct world *world, const struct wire_group_slot *slot,
+                              uint32_t nodes)
+{
+    if ((nodes >> slot->outgoing & 1U) == 0)
+        return false;
+    const struct cm_node *node = cm_state_node(verify_leader_state(world), slot->outgoing);
+    return node == NULL || uuid_equal(&node->disk, &slot->outgoing_disk);
+}
+
 /* Whether a slot is being taken from one of these nodes, and not by a planned move. */
 static bool is_replacing(struct world *world, uint32_t nodes)
 {
@@ -101,7 +112,7 @@ static bool is_replacing(struct world *world, uint32_t nodes)
     for (uint32_t i = 0; state != NULL && i < state->groups.count; i++) {
         const struct cm_group *group = &state->groups.items[i];
         for (uint32_t s = 0; s < cm_shape_width(group->shape); s++)
-            if ((nodes >> group->slots[s].outgoing & 1U) != 0 && (group->moving >> s & 1U) == 0)
+            if (is_outgoing_among(world, &group->slots[s], nodes) && (group->moving >> s & 1U) == 0)
                 return true;
     }
     return false;
