@@ -166,17 +166,42 @@ void cn_census_found(struct cn_census *census, struct id128 id, uint32_t index)
     }
 }
 
+static bool is_short(const struct cell *cell)
+{
+    return cell->found < cell->named;
+}
+
+static bool differs(const struct cell *cell)
+{
+    return cell->named != cell->found || cell->named_sum != cell->found_sum;
+}
+
+/* Adds up to `room` cells to the next search, and returns their number. */
+static unsigned choose_cells(struct cn_census *census, bool (*is_due)(const struct cell *),
+                             unsigned room)
+{
+    unsigned count = 0;
+    for (unsigned i = 0; i < CELLS && count < room; i++) {
+        struct cell *cell = &census->cells[i];
+        if (cell->is_searched || !is_due(cell))
+            continue;
+        cell->is_searched = true;
+        count++;
+    }
+    return count;
+}
+
 bool cn_census_is_unclear(struct cn_census *census)
 {
-    if (census->is_searching)
-        return false;
-    unsigned searched = 0;
-    for (unsigned i = 0; i < CELLS && searched < CELLS_SEARCHED; i++) {
-        struct cell *cell = &census->cells[i];
-        cell->is_searched = cell->named != cell->found || cell->named_sum != cell->found_sum;
-        searched += cell->is_searched ? 1u : 0u;
-    }
-    census->is_searching = searched > 0;
+    for (unsigned i = 0; i < CELLS; i++)
+        if (census->cells[i].is_searched)
+            census->cells[i] = (struct cell){0};
+    release(&census->searched);
+    map_init(&census->searched);
+    /* A short cell certainly lacks a chunk. In any other, unnamed chunks may make up for one. */
+    unsigned count = choose_cells(census, is_short, CELLS_SEARCHED);
+    count += choose_cells(census, differs, CELLS_SEARCHED - count);
+    census->is_searching = count > 0;
     return census->is_searching;
 }
 

@@ -2,7 +2,8 @@
  *
  * Names come in the order of objects, chunks in that of uploads, and there may be hundreds of
  * millions: so both sides are only summed up, in cells by upload. Where two sums of a cell differ
- * names and chunks are walked once more, to say which upload it is. */
+ * names and chunks are walked once more, to say which upload it is. One such search covers only a
+ * few cells, to bound its memory. So no chunk is missing only if every search has found none. */
 #ifndef CATENA_CHAINNODE_CORE_CENSUS_H
 #define CATENA_CHAINNODE_CORE_CENSUS_H
 
@@ -22,9 +23,10 @@ void cn_census_purged(struct cn_census *census, struct id128 id);
 void cn_census_begin(struct cn_census *census);
 void cn_census_name(struct cn_census *census, struct id128 id, uint32_t chunks);
 void cn_census_found(struct cn_census *census, struct id128 id, uint32_t index);
-/* After the chunks: true if names and chunks have to be walked once more. */
+/* After the chunks: true if cells are left to search, by walking names and chunks once more. */
 bool cn_census_is_unclear(struct cn_census *census);
-/* After that: what is missing, and what nobody names. Uploads that lack chunks go to `findings`. */
+/* After each search: adds what is missing, and what nobody names. Uploads that lack chunks go to
+ * `findings`. */
 void cn_census_end(const struct cn_census *census, struct cn_verified *verified,
                    struct cn_findings *findings);
 bool cn_census_is_purged(const struct cn_census *census, struct id128 id);

@@ -281,12 +281,14 @@ static void end_family(struct cn_verifier *verifier)
     close_rows(verifier);
     if (++verifier->step < verifier->steps)
         return;
-    if (cn_census_is_unclear(verifier->census)) {
+    if (verifier->walk == WALK_CENSUS)
+        cn_census_end(verifier->census, result, verifier->findings);
+    /* One missing chunk decides the result, and its repair is followed by another verification. */
+    if (verifier->walk != WALK_OWNERS && result->chunks_missing == 0 &&
+        cn_census_is_unclear(verifier->census)) {
         begin_walk(verifier, WALK_CENSUS, search_order, ARRAY_COUNT(search_order));
         return;
     }
-    if (verifier->walk != WALK_OWNERS)
-        cn_census_end(verifier->census, result, verifier->findings);
     if (verifier->walk != WALK_OWNERS && !cn_findings_are_empty(verifier->findings)) {
         begin_walk(verifier, WALK_OWNERS, owners_order, ARRAY_COUNT(owners_order));
         return;

@@ -157,6 +157,38 @@ START_TEST(a_chunk_that_nobody_names_is_told_and_harmless)
 }
 END_TEST
 
+static void put_unnamed_chunk(uint64_t upload, uint32_t index)
+{
+    struct cn_key key = cn_key_chunk(0, (struct id128){0, upload}, index);
+    struct kv_batch *batch = kv_batch_new();
+    kv_batch_put(batch, CN_FAMILY_CHUNKS, cn_key_slice(&key), slice_of_text("left behind"), NULL);
+    ck_assert_int_eq(kv_memory_apply(world->nodes[1].store, batch), ERR_OK);
+    kv_batch_free(batch);
+}
+
+/* A restart from a half-resynced replica leaves both kinds. */
+START_TEST(unnamed_chunks_do_not_hide_a_missing_one)
+{
+    enum { UNNAMED = 500 };
+    for (uint64_t i = 0; i < UNNAMED; i++)
+        put_unnamed_chunk(100 + i, 0);
+    if (_i == 1) /* then even the number of the upload's chunks is right */
+        put_unnamed_chunk(7, 2);
+    struct cn_verifier *intact = verify(0, false);
+    struct cn_key key = cn_key_chunk(0, (struct id128){0, 7}, 1);
+    delete_row(CN_FAMILY_CHUNKS, &key);
+    struct cn_verifier *verifier = verify(0, false);
+    const struct cn_verified *verified = cn_verifier_result(verifier);
+    ck_assert_uint_eq(verified->chunks_missing, 1);
+    ck_assert_uint_eq(verified->bad_chunks_count, 1);
+    ck_assert_uint_eq(verified->bad_chunks[0].upload.low, 7);
+    ck_assert(cn_verified_is_whole(cn_verifier_result(intact)));
+    ck_assert_uint_eq(cn_verifier_result(intact)->chunks_unnamed, UNNAMED + (unsigned)_i);
+    cn_verifier_free(intact);
+    cn_verifier_free(verifier);
+}
+END_TEST
+
 START_TEST(another_value_than_the_checksum_is_damage)
 {
     struct cn_key key = cn_key_chunk(0, (struct id128){0, 9}, 0);
@@ -197,6 +229,7 @@ int main(void)
     tcase_add_test(tests, a_missing_chunk_is_named);
     tcase_add_test(tests, an_upload_that_is_open_and_named_counts_once);
     tcase_add_test(tests, a_chunk_that_nobody_names_is_told_and_harmless);
+    tcase_add_loop_test(tests, unnamed_chunks_do_not_hide_a_missing_one, 0, 2);
     tcase_add_test(tests, another_value_than_the_checksum_is_damage);
     tcase_add_test(tests, behind_a_row_that_cannot_be_read_it_goes_on);
     suite_add_tcase(suite, tests);
