@@ -172,6 +172,9 @@ set_tests_properties(sim_late_drain_3733000861 PROPERTIES TIMEOUT 120 LABELS sim
 # The slot of a lost disk finds space for its rebuild only while the host of that disk's node reboots.
 add_test(NAME sim_lost_disk_3734511190 COMMAND catena-sim --seed 3734511190)
 set_tests_properties(sim_lost_disk_3734511190 PROPERTIES TIMEOUT 120 LABELS sim)
+# A lost history deletes fragments that were once corrupt and have been rebuilt, and a former holder keeps the other one.
+add_test(NAME sim_rebuilt_3735014291 COMMAND catena-sim --seed 3735014291)
+set_tests_properties(sim_rebuilt_3735014291 PROPERTIES TIMEOUT 120 LABELS sim)
 # Promise 11: full links cost no replica.
 add_test(NAME sim_overload COMMAND catena-sim --overload --seed 1 --worlds 12)
 set_tests_properties(sim_overload PROPERTIES TIMEOUT 300 LABELS sim COST 500)

@@ -177,11 +177,12 @@ static void check_deletion(const struct sim_process *node, struct stripe *stripe
     if (!stripe_is_durable_on(stripe, slot, node->id) ||
         is_durable_elsewhere(stripe, slot, node->id))
         return;
-    /* A former holder cannot know that a fault has just hit its successor's copy. */
-    if ((stripe->harmed >> slot & 1U) != 0)
-        return;
-    stripe->deleted |= 1U << slot;
-    if (stripe_is_live(stripe) && order_for_history(&stripe->stub.stripe) == NULL)
+    /* A former holder cannot know that a fault has just hit its successor's copy. But what goes
+     * with a dead attempt is deleted, whether or not a fault has ever hit that slot. */
+    bool is_harmed = (stripe->harmed >> slot & 1U) != 0;
+    if (!is_harmed || order_for_attempt(&stripe->stub.stripe) != NULL)
+        stripe->deleted |= 1U << slot;
+    if (!is_harmed && stripe_is_live(stripe) && order_for_history(&stripe->stub.stripe) == NULL)
         world_fail(all.world, "%s deletes the only fragment in slot %u of the live %s", node->name,
                    slot, stripe_text(&stripe->stub.stripe));
 }
