@@ -5,6 +5,7 @@
 
 #include "base/buf.h"
 #include "base/contract.h"
+#include "tests/sim/check/restarts.h"
 
 enum { STEP_US = 100000 };
 
@@ -68,6 +69,7 @@ static void on_message(struct sim_restorer *restorer, uint64_t conn,
         cm_restore_beat(restorer->restore, &message->u.heartbeat, process->local_us,
                         &reply.u.beat_reply);
     } else if (node != NULL && message->type == WIRE_CONFIG) {
+        restarts_observe_told(&message->u.config);
         cm_restore_page(restorer->restore, node->id, message);
     } else if (message->type == WIRE_OBITUARY) {
         forget_connection(restorer, conn);

@@ -18,6 +18,8 @@ static struct {
     struct restart *restarts;
     uint32_t count;
     uint64_t seen[SIM_CHAINS_MAX]; /* the epoch of each chain's latest restart */
+    uint64_t told[SIM_CHAINS_MAX]; /* each chain's highest epoch that a node has told a restore */
+    uint64_t founding;             /* the latest cluster generation */
     struct map buckets; /* id -> struct bucket, for those that existed during a restart */
 } all;
 
@@ -35,6 +37,11 @@ void restarts_release(void)
     map_release(&all.buckets);
     mem_free(all.restarts);
     memset(&all, 0, sizeof all);
+}
+
+static bool has_chain(const struct restart *restart, uint32_t chain)
+{
+    return pl_split_ancestor(all.founded, chain, restart->splits) == restart->chain;
 }
 
 /* ---- observing ---- */
@@ -82,8 +89,49 @@ static bool is_new(const struct cm_state *state, uint32_t id)
     return id < all.chain_count;
 }
 
+void restarts_observe_told(const struct wire_config *page)
+{
+    for (uint32_t i = 0; i < page->rows_count; i++) {
+        uint32_t chain = page->rows[i].chain;
+        if (chain < SIM_CHAINS_MAX && page->rows[i].epoch > all.told[chain])
+            all.told[chain] = page->rows[i].epoch;
+    }
+}
+
+/* Whether a node has told a restore of the restart, or the backup had it. The restored list alone
+ * would excuse masters that drop a restart. */
+static bool survives_restore(const struct restart *restart, const struct cm_state *state)
+{
+    for (uint32_t chain = 0; chain < all.chain_count; chain++)
+        if (has_chain(restart, chain) && all.told[chain] >= restart->epoch)
+            return true;
+    const struct plan_row *row = &state->chains[restart->chain].active;
+    for (uint32_t i = 0; i < row->restarts_count; i++)
+        if (restart->epoch <= row->restarts[i].epoch && row->restarts[i].epoch < state->founding)
+            return true;
+    return false;
+}
+
+/* An active configuration that no node has stored goes with the masters. Nothing was committed in
+ * it (R48), and the chain goes on with its former replicas. */
+static void observe_restore(const struct cm_state *state)
+{
+    all.founding = state->founding;
+    for (uint32_t i = 0; i < all.count; i++) {
+        struct restart *restart = &all.restarts[i];
+        if (restart->until_us == UINT64_MAX || restart->is_undone || !restart->is_remembered ||
+            restart->chain >= state->chain_count || survives_restore(restart, state))
+            continue;
+        restart->is_undone = true;
+        world_trace(all.world, "judge: a restore has undone the active restart of chain %u",
+                    restart->chain);
+    }
+}
+
 void restarts_observe(const struct cm_state *state)
 {
+    if (state->founding > all.founding)
+        observe_restore(state);
     for (uint32_t id = 0; id < state->chain_count; id++)
         if (is_new(state, id))
             add(state, id);
@@ -129,11 +177,6 @@ static bool has_place(const struct restart *restart, struct place place)
             has_hash(restart, pl_key_hash(bucket->id, place.key)))
             return true;
     return false;
-}
-
-static bool has_chain(const struct restart *restart, uint32_t chain)
-{
-    return pl_split_ancestor(all.founded, chain, restart->splits) == restart->chain;
 }
 
 const struct restart *restarts_next(struct place place, uint32_t *cursor)

@@ -22,7 +22,7 @@ struct restart {
     bool is_remembered;     /* the feature level lets replicas set aside what it loses (R62) */
     struct origin position; /* of the replica that was used; none if that was incomplete */
     bool lacks_chunks;      /* it has left records whose chunks exist nowhere */
-    bool is_undone;         /* the masters were restored before it became active */
+    bool is_undone;         /* the masters were restored before any node stored it */
 };
 
 /* A key. The bucket may be named as a snapshot, and stands for all buckets of that name. */
@@ -40,6 +40,8 @@ void restarts_init(struct world *world);
 void restarts_release(void);
 /* After each step of a master. */
 void restarts_observe(const struct cm_state *state);
+/* For each page of a stored map that reaches a master that is being restored. */
+void restarts_observe_told(const struct wire_config *page);
 uint32_t restarts_count(void);
 
 /* The restarts of the key's chain, oldest first; NULL at the end. *cursor starts at 0. */
