@@ -73,24 +73,45 @@ static bool has_count(const struct kv *kv, uint32_t chain, enum cn_coding_kind k
 }
 
 /* A store can end a scan early without an error. One that works reaches the PASS record at least.
- */
-bool cn_may_have_coded_run(const struct kv *kv, struct cn_chunk_name name)
+ * `begun` selects one attempt, and NULL any. */
+static bool may_have_or_hide(const struct kv *kv, enum cn_coding_kind kind,
+                             struct cn_chunk_name name, const struct origin *begun)
 {
     uint32_t chain = name.chain;
-    /* If the counts say that no CODED record is left, that scan would pass all their tombstones. */
-    if (has_count(kv, chain, CN_CODING_PASS) && !has_count(kv, chain, CN_CODING_CODED))
-        return may_have(kv, CN_CODING_CODED, name);
+    /* If the counts say that no such record is left, that scan would pass all their tombstones. */
+    if (has_count(kv, chain, CN_CODING_PASS) && !has_count(kv, chain, kind))
+        return may_have(kv, kind, name);
     struct cn_attempt attempt = {.upload = name.upload, .end = name.index + 1};
-    struct cn_key from = cn_key_attempt(chain, CN_CODING_CODED, &attempt);
+    struct cn_key from = cn_key_attempt(chain, kind, &attempt);
     struct cn_key to = cn_key_coding(chain, CN_CODING_PASS + 1);
     struct kv_scan scan =
         kv_scan_begin(kv, CN_FAMILY_OBJECTS, cn_key_slice(&from), cn_key_slice(&to));
+    bool is_past = false;
+    bool is_possible = false;
+    while (!is_past && !is_possible && kv_scan_next(&scan)) {
+        is_past = !cn_attempt_key_decode(scan.key, &attempt) ||
+                  cn_coding_key_bucket(scan.key) != cn_coding_bucket(kind) ||
+                  !id128_equal(attempt.upload, name.upload) ||
+                  (begun != NULL && attempt.end - name.index > CN_RUN_CHUNKS_MAX);
+        is_possible = !is_past && (begun == NULL || origin_compare(attempt.begun, *begun) == 0);
+    }
     struct origin version;
-    bool is_possible =
-        kv_scan_next(&scan)
-            ? cn_attempt_key_decode(scan.key, &attempt) && id128_equal(attempt.upload, name.upload)
-            : version_of(kv, cn_key_pass(chain), &version) != ERR_NOT_FOUND;
+    if (!is_past && !is_possible)
+        is_possible = version_of(kv, cn_key_pass(chain), &version) != ERR_NOT_FOUND;
     return kv_scan_end(&scan) != ERR_OK || is_possible;
+}
+
+bool cn_may_have_coded_run(const struct kv *kv, struct cn_chunk_name name)
+{
+    return may_have_or_hide(kv, CN_CODING_CODED, name, NULL);
+}
+
+bool cn_attempt_may_have_record(const struct kv *kv, uint32_t chain,
+                                const struct wire_stripe *stripe)
+{
+    const struct cn_chunk_name name = {chain, stripe->upload, stripe->index};
+    return may_have_or_hide(kv, CN_CODING_BEGUN, name, &stripe->attempt) ||
+           may_have_or_hide(kv, CN_CODING_CODED, name, &stripe->attempt);
 }
 
 bool cn_has_decoded_since(const struct kv *kv, uint32_t chain, struct origin position)

@@ -25,6 +25,9 @@ enum err cn_attempt_find(const struct kv *kv, enum cn_coding_kind kind, struct c
 /* Whether the upload has a CODED record whose run ends after the chunk. Also true if the store
  * cannot read that record or may hide it, so only this shows that there is none (R97). */
 bool cn_may_have_coded_run(const struct kv *kv, struct cn_chunk_name name);
+/* The same for a BEGUN or CODED record of the stripe's attempt (R100). */
+bool cn_attempt_may_have_record(const struct kv *kv, uint32_t chain,
+                                const struct wire_stripe *stripe);
 
 /* These three are also true if a record cannot be read. */
 bool cn_has_decoded_since(const struct kv *kv, uint32_t chain, struct origin position);

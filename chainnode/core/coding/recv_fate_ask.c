@@ -55,6 +55,9 @@ static enum wire_fate_kind fate_without_record(const struct cn_core *core,
                                                                    : WIRE_FATE_LIVE;
     if (err != ERR_NOT_FOUND || chain->proof.is_rotten || cn_losses_are_open(chain))
         return WIRE_FATE_PENDING;
+    /* A record may have no stubs: a split does not copy those of a released upload. */
+    if (cn_attempt_may_have_record(&core->kv, chain->id, stripe))
+        return WIRE_FATE_PENDING;
     if (cn_is_restarted_since(chain, stripe->attempt) && !PLANTED(R100_RESTART_IGNORED))
         return cn_history_is_discarded(core, chain) ? WIRE_FATE_DEAD : WIRE_FATE_UNKNOWN;
     /* A head that was deposed knows nothing of its successors' attempts. */

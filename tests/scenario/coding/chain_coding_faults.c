@@ -22,14 +22,6 @@ static void scrub(uint32_t node)
     world_advance(world, 2000000);
 }
 
-static struct wire_stripe first_stripe_at(uint32_t node)
-{
-    struct cn_fragment_name name;
-    ck_assert_int_eq(cn_fragment_next(&world->nodes[node].kv, &(struct cn_fragment_name){0}, &name),
-                     ERR_OK);
-    return name.stripe;
-}
-
 START_TEST(replicas_stay_until_the_last_holder_has_synced)
 {
     world->nodes[6].are_stores_held = true;

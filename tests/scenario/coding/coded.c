@@ -1,5 +1,6 @@
 #include "tests/scenario/coding/coded.h"
 
+#include "chainnode/core/format/fragment_record.h"
 #include "chainnode/core/format/work.h"
 
 struct wire_coding_report reported[WORLD_NODES + 1];
@@ -214,6 +215,14 @@ struct wire_stub stub_of(uint32_t node, uint64_t upload, uint32_t index)
     const struct cn_chunk_name name = {0, {.low = upload}, index};
     ck_assert_int_eq(cn_chunk_form_of(&world->nodes[node].kv, name, &stub), CN_CHUNK_STUB);
     return stub;
+}
+
+struct wire_stripe first_stripe_at(uint32_t node)
+{
+    struct cn_fragment_name name;
+    ck_assert_int_eq(cn_fragment_next(&world->nodes[node].kv, &(struct cn_fragment_name){0}, &name),
+                     ERR_OK);
+    return name.stripe;
 }
 
 enum wire_fate_kind ask_fate(struct wire_stripe stripe, bool is_lost)

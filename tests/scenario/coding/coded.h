@@ -38,6 +38,7 @@ unsigned assert_chunk(uint32_t node, struct cn_chunk_name name);
 /* The same for all chunks on all replicas, and that they have this k. */
 void assert_object(const char *key, uint64_t upload, uint32_t chunks, unsigned k);
 struct wire_stub stub_of(uint32_t node, uint64_t upload, uint32_t index);
+struct wire_stripe first_stripe_at(uint32_t node);
 /* As node 4 would ask the head of chain 0. */
 enum wire_fate_kind ask_fate(struct wire_stripe stripe, bool is_lost);
 
