@@ -150,6 +150,31 @@ static void walk(struct census *census, unsigned family,
     census->kv->ops->iterator_free(rows);
 }
 
+static void census_begin(struct census *census)
+{
+    static const unsigned families[] = {CN_FAMILY_OBJECTS, CN_FAMILY_UPLOADS, CN_FAMILY_MULTI,
+                                        CN_FAMILY_PURGE};
+    map_init(&census->uploads);
+    for (unsigned i = 0; i < ARRAY_COUNT(families); i++)
+        walk(census, families[i], name_row);
+}
+
+static void census_end(struct census *census)
+{
+    size_t cursor = 0;
+    struct upload *upload;
+    while ((upload = map_next(&census->uploads, &cursor, NULL)) != NULL) {
+        while (upload != NULL) {
+            struct upload *next = upload->next;
+            if (!upload->is_purged && upload->found != upload->chunks)
+                complain(census, "lacks a chunk", upload->id);
+            mem_free(upload);
+            upload = next;
+        }
+    }
+    map_release(&census->uploads);
+}
+
 bool chunk_census(const struct kv *kv, uint32_t chain, struct text *ret_fault)
 {
     return chunk_census_after_loss(kv, chain, NULL, ret_fault);
@@ -159,25 +184,22 @@ bool chunk_census_after_loss(const struct kv *kv, uint32_t chain,
                              bool (*has_lost_owner)(uint32_t chain, struct id128 upload),
                              struct text *ret_fault)
 {
-    static const unsigned families[] = {CN_FAMILY_OBJECTS, CN_FAMILY_UPLOADS, CN_FAMILY_MULTI,
-                                        CN_FAMILY_PURGE};
     struct census census = {
         .kv = kv, .chain = chain, .has_lost_owner = has_lost_owner, .fault = ret_fault};
-    map_init(&census.uploads);
-    for (unsigned i = 0; i < ARRAY_COUNT(families); i++)
-        walk(&census, families[i], name_row);
+    census_begin(&census);
     walk(&census, CN_FAMILY_CHUNKS, find_chunk);
-    size_t cursor = 0;
-    struct upload *upload;
-    while ((upload = map_next(&census.uploads, &cursor, NULL)) != NULL) {
-        while (upload != NULL) {
-            struct upload *next = upload->next;
-            if (!upload->is_purged && upload->found != upload->chunks)
-                complain(&census, "lacks a chunk", upload->id);
-            mem_free(upload);
-            upload = next;
-        }
-    }
-    map_release(&census.uploads);
+    census_end(&census);
     return ret_fault->length == 0;
+}
+
+bool chunk_census_may_name(const struct kv *kv, uint32_t chain, struct id128 upload)
+{
+    struct text fault;
+    text_init(&fault);
+    struct census census = {.kv = kv, .chain = chain, .fault = &fault};
+    census_begin(&census);
+    bool may_name = fault.length > 0 || find(&census, upload) != NULL;
+    census_end(&census);
+    text_release(&fault);
+    return may_name;
 }

@@ -18,5 +18,7 @@ bool chunk_census(const struct kv *kv, uint32_t chain, struct text *ret_fault);
 bool chunk_census_after_loss(const struct kv *kv, uint32_t chain,
                              bool (*has_lost_owner)(uint32_t chain, struct id128 upload),
                              struct text *ret_fault);
+/* Whether a record names the upload. Also true if that is unknown, because a record is faulty. */
+bool chunk_census_may_name(const struct kv *kv, uint32_t chain, struct id128 upload);
 
 #endif

@@ -178,6 +178,9 @@ set_tests_properties(sim_rebuilt_3735014291 PROPERTIES TIMEOUT 120 LABELS sim)
 # A chain restart becomes active, its node halts before it stores that, and the masters are rebuilt.
 add_test(NAME sim_undone_3736502625 COMMAND catena-sim --seed 3736502625)
 set_tests_properties(sim_undone_3736502625 PROPERTIES TIMEOUT 120 LABELS sim)
+# A chain restarts from a replica that has a corrupt chunk and lacks the record that refers to it.
+add_test(NAME sim_unreferenced_3738007961 COMMAND catena-sim --seed 3738007961)
+set_tests_properties(sim_unreferenced_3738007961 PROPERTIES TIMEOUT 120 LABELS sim)
 # Promise 11: full links cost no replica.
 add_test(NAME sim_overload COMMAND catena-sim --overload --seed 1 --worlds 12)
 set_tests_properties(sim_overload PROPERTIES TIMEOUT 300 LABELS sim COST 500)

@@ -275,6 +275,30 @@ START_TEST(a_chunk_that_is_deleted_during_its_repair_does_not_return)
 }
 END_TEST
 
+static bool may_name(uint32_t node, unsigned object)
+{
+    return chunk_census_may_name(&world->nodes[node].kv, 0, name_of(object, 0).upload);
+}
+
+/* The simulator demands the repair of every chunk that the census may name. */
+START_TEST(the_census_calls_a_chunk_unreferenced_only_if_it_has_read_all_records)
+{
+    damage(1, 0, 0);
+    ck_assert(may_name(1, 0) && !may_name(1, OBJECTS));
+    struct cn_key from = cn_key_chain(0);
+    struct cn_key to = cn_key_chain(1);
+    struct kv_scan rows = kv_scan_begin(&world->nodes[1].kv, CN_FAMILY_OBJECTS, cn_key_slice(&from),
+                                        cn_key_slice(&to));
+    ck_assert(kv_scan_next(&rows));
+    struct buf *key = buf_copy(rows.key);
+    kv_scan_abandon(&rows);
+    world->are_disks_broken = true;
+    ck_assert(kv_memory_damage(world->nodes[1].store, CN_FAMILY_OBJECTS, buf_slice(key)));
+    buf_unref(key);
+    ck_assert(may_name(1, OBJECTS));
+}
+END_TEST
+
 /* A corrupt block fails the read of every key in its range, also of one that is not there. */
 static void report_unreadable(uint32_t node, unsigned object)
 {
@@ -484,6 +508,7 @@ int main(void)
         a_lost_chunk_survives_a_restart_and_returns_with_a_node,
         a_finding_survives_a_power_loss_before_its_repair,
         a_chunk_that_is_deleted_during_its_repair_does_not_return,
+        the_census_calls_a_chunk_unreferenced_only_if_it_has_read_all_records,
         a_deleted_chunk_whose_read_fails_does_not_return,
         a_missing_chunk_whose_read_fails_is_fetched,
         a_missing_chunk_that_is_deleted_while_its_replica_is_away_does_not_return,

@@ -16,6 +16,7 @@
 #include "chainnode/core/format/rows_version.h"
 #include "chainnode/core/integrity/verify.h"
 #include "config_master/core/state/cm_state.h"
+#include "tests/lib/chunk_census.h"
 #include "tests/sim/check/restarts.h"
 #include "tests/sim/coding/coding.h"
 #include "tests/sim/deletion/losses.h"
@@ -110,6 +111,21 @@ static void describe(struct world *world, const struct piece *piece, const struc
                     cm_row_has_node(row, id) ? "replica" : "node", id);
 }
 
+/* A restart from an incomplete replica can keep a chunk and lose its record, and an unreferenced
+ * chunk is never fetched (R59). This is asked anew each time, because the record may return. */
+static bool has_lost_its_record(struct world *world, const struct piece *piece,
+                                const struct plan_row *row)
+{
+    if (piece->family != CN_FAMILY_CHUNKS || !chain_may_lack_chunks(row->chain))
+        return false;
+    for (uint32_t i = 0; i < row->members_count; i++) {
+        struct kv store = kv_memory_interface(sim_node_store(world, row->members[i].node));
+        if (chunk_census_may_name(&store, row->chain, id128_get(piece->key.bytes + CHAIN_BYTES)))
+            return false;
+    }
+    return true;
+}
+
 /* ret_missing may be NULL. */
 static bool find_bad_piece(struct world *world, struct text *ret_missing)
 {
@@ -117,7 +133,8 @@ static bool find_bad_piece(struct world *world, struct text *ret_missing)
     for (uint32_t i = 0; state != NULL && i < corruption.count; i++) {
         const struct piece *piece = &corruption.pieces[i];
         for (uint32_t c = 0; c < state->chain_count && !piece->is_destroyed; c++) {
-            if (!is_bad_in(world, piece, &state->chains[c].active))
+            if (!is_bad_in(world, piece, &state->chains[c].active) ||
+                has_lost_its_record(world, piece, &state->chains[c].active))
                 continue;
             if (ret_missing != NULL)
                 describe(world, piece, &state->chains[c].active, ret_missing);
