@@ -69,14 +69,16 @@ static void delete_upload(struct cn_core *core, struct cn_chain *chain,
         origin_compare(version, update->origin) > 0)
         return;
     enum err err = cn_multi_opened(core, chain, &name, update->origin.lsn - 1, &version);
-    if (err != ERR_OK && err != ERR_NOT_FOUND)
+    if (err != ERR_OK && err != ERR_NOT_FOUND) {
         cn_disk_failed(core, err);
-    if (err != ERR_OK)
         return;
+    }
+    /* Also if it was not found: a record that was taken for absent can become readable (R60). */
     struct cn_key key = cn_key_multi(chain->id, name.bucket, name.key, name.id);
     kv_batch_delete(batch, CN_FAMILY_MULTI, cn_key_slice(&key));
-    cn_content_row(core, chain, CN_FAMILY_MULTI, &key, &(struct cn_row_facts){version, 0, 0},
-                   false);
+    if (err == ERR_OK)
+        cn_content_row(core, chain, CN_FAMILY_MULTI, &key, &(struct cn_row_facts){version, 0, 0},
+                       false);
 }
 
 static void apply_open(struct cn_core *core, struct cn_chain *chain, const struct cn_entry *entry,

@@ -384,6 +384,51 @@ START_TEST(parts_that_are_readable_again_after_their_upload_has_ended_are_delete
 }
 END_TEST
 
+/* The upload's record cannot be read while the last replica applies the entry that ends it. If the
+ * record is still stored after that, it becomes readable again. */
+static void end_unreadable_upload(bool completes)
+{
+    struct cn_key key =
+        cn_key_multi(0, WORLD_BUCKET, slice_of_text("large"), (struct id128){0, MULTI});
+    struct slice name = cn_key_slice(&key);
+    expect(world_open(world, 0, "large", MULTI), ERR_OK);
+    expect(world_part(world, 0, "large", MULTI, 1, FIRST_UPLOAD, "part"), ERR_OK);
+    world_advance(world, SETTLE_US);
+    world->is_link_cut[1][2] = true;
+    if (completes)
+        (void)world_complete(world, 0, "large", MULTI, (uint32_t[]){1, 0});
+    else
+        (void)world_close(world, 0, "large", MULTI);
+    world_run(world);
+    struct buf *record = read_record(CN_FAMILY_MULTI, name);
+    world->are_disks_broken = true;
+    ck_assert(kv_memory_damage(world->nodes[1].store, CN_FAMILY_MULTI, name));
+    leave_node_1_alone();
+    world_advance(world, SETTLE_US);
+    ck_assert_uint_gt(kv_memory_damage_met(world->nodes[1].store), 0);
+    if (kv_memory_lose(world->nodes[1].store, CN_FAMILY_MULTI, name))
+        store_record(CN_FAMILY_MULTI, name, buf_slice(record));
+    buf_unref(record);
+    world_scrub(world, 1, 0);
+    world_advance(world, REPAIR_US);
+    ck_assert_uint_eq(world_rows(world, 1, CN_FAMILY_MULTI, 0), 0);
+    give_up_lost_records();
+    expect(world_close(world, 0, "large", MULTI), ERR_UPLOAD_GONE);
+    ck_assert_uint_eq(world_rows(world, 1, CN_FAMILY_CHUNKS, 0), completes ? 1 : 0);
+}
+
+START_TEST(an_upload_that_is_completed_while_its_record_is_unreadable_does_not_return)
+{
+    end_unreadable_upload(true);
+}
+END_TEST
+
+START_TEST(an_upload_that_is_aborted_while_its_record_is_unreadable_does_not_return)
+{
+    end_unreadable_upload(false);
+}
+END_TEST
+
 static struct cn_key ledger_key(void)
 {
     uint8_t bucket[8];
@@ -455,6 +500,8 @@ int main(void)
         the_parts_of_a_lost_multipart_upload_go_with_it,
         the_last_replica_ends_an_upload_with_the_parts_behind_a_corrupt_block,
         parts_that_are_readable_again_after_their_upload_has_ended_are_deleted,
+        an_upload_that_is_completed_while_its_record_is_unreadable_does_not_return,
+        an_upload_that_is_aborted_while_its_record_is_unreadable_does_not_return,
         the_changes_of_a_lost_ledger_go_with_it,
         changes_stay_when_only_an_object_is_lost,
         the_stored_gaps_of_a_chain_that_is_gone_are_deleted,
