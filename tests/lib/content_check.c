@@ -102,6 +102,10 @@ bool content_check(const struct kv *kv, const struct uuid *cluster, uint32_t cha
                     (unsigned long long)verified->chunks_missing,
                     (unsigned long long)verified->missing.high,
                     (unsigned long long)verified->missing.low);
+    else if (verified->chunks_shared > 0)
+        text_append(ret_fault, "at %llu it has %llu chunks with two owners",
+                    (unsigned long long)verified->position.lsn,
+                    (unsigned long long)verified->chunks_shared);
     else if (!cn_verified_is_whole(verified))
         text_append(
             ret_fault, "at %llu it holds %llu rows and counts %llu, or the same number of others",

@@ -13,6 +13,7 @@ struct upload {
     uint32_t chunks; /* named */
     uint32_t found;  /* of these */
     uint32_t beyond; /* found, and not named */
+    uint32_t shared; /* named again */
     bool is_purged;
 };
 
@@ -114,6 +115,15 @@ bool cn_census_is_purged(const struct cn_census *census, struct id128 id)
     return upload != NULL && upload->is_purged;
 }
 
+static void name_searched(struct upload *upload, uint32_t first, uint32_t chunks)
+{
+    uint32_t common = chunks < upload->chunks ? chunks : upload->chunks;
+    if (common > first)
+        upload->shared += common - first;
+    if (chunks > upload->chunks)
+        upload->chunks = chunks;
+}
+
 /* Those from `first` on. */
 static void name_chunks(struct cn_census *census, struct id128 id, uint32_t first, uint32_t chunks)
 {
@@ -123,7 +133,7 @@ static void name_chunks(struct cn_census *census, struct id128 id, uint32_t firs
     struct cell *cell = &census->cells[hash % CELLS];
     if (census->is_searching) {
         if (cell->is_searched)
-            make(&census->searched, id)->chunks += chunks - first;
+            name_searched(make(&census->searched, id), first, chunks);
         return;
     }
     cell->named += chunks - first;
@@ -198,7 +208,7 @@ bool cn_census_is_unclear(struct cn_census *census)
             census->cells[i] = (struct cell){0};
     release(&census->searched);
     map_init(&census->searched);
-    /* A short cell certainly lacks a chunk. In any other, unnamed chunks may make up for one. */
+    /* A short cell most likely lacks a chunk. In any other, unnamed chunks may make up for one. */
     unsigned count = choose_cells(census, is_short, CELLS_SEARCHED);
     count += choose_cells(census, differs, CELLS_SEARCHED - count);
     census->is_searching = count > 0;
@@ -228,6 +238,7 @@ void cn_census_end(const struct cn_census *census, struct cn_verified *verified,
             if (missing > 0)
                 cn_findings_incomplete(findings, at->id);
             verified->chunks_missing += missing;
+            verified->chunks_shared += at->shared;
             verified->chunks_unnamed += at->beyond;
         }
     }

@@ -25,8 +25,8 @@ void cn_census_name(struct cn_census *census, struct id128 id, uint32_t chunks);
 void cn_census_found(struct cn_census *census, struct id128 id, uint32_t index);
 /* After the chunks: true if cells are left to search, by walking names and chunks once more. */
 bool cn_census_is_unclear(struct cn_census *census);
-/* After each search: adds what is missing, and what nobody names. Uploads that lack chunks go to
- * `findings`. */
+/* After each search: adds what is missing, what nobody names, and what is named twice. Uploads that
+ * lack chunks go to `findings`. */
 void cn_census_end(const struct cn_census *census, struct cn_verified *verified,
                    struct cn_findings *findings);
 bool cn_census_is_purged(const struct cn_census *census, struct id128 id);

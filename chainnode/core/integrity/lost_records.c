@@ -147,6 +147,29 @@ static void find_bounds(struct cn_core *core, struct cn_chain *chain,
         narrow_salvaged(core, chain);
 }
 
+bool cn_has_unexpected_owners(const struct cn_chain *chain, const struct cn_verified *verified)
+{
+    return verified->chunks_shared > 0 && chain->row.restarts_count == 0;
+}
+
+/* R177: a record that an entry could not change is still in the replica checksum, so only the count
+ * of chunks shows that it is outdated. That count stops at a missing chunk. The stored taint keeps
+ * the record from being collected, also after a start of the node. */
+static void found_all(struct cn_core *core, struct cn_chain *chain,
+                      const struct cn_verified *verified)
+{
+    bool has_outdated = cn_has_unexpected_owners(chain, verified);
+    if (!chain->lost.is_tainted || (!has_outdated && verified->chunks_missing == 0)) {
+        cn_lost_records_forget(core, chain);
+        return;
+    }
+    cn_lost_records_free(chain);
+    chain->lost.is_tainted = true;
+    chain->lost.is_lost = has_outdated && verified->orphans_count == 0; /* R163 ends orphans */
+    put_gaps(chain, unsaved(core));
+    cn_chain_changed(chain);
+}
+
 void cn_lost_records_found(struct cn_core *core, struct cn_chain *chain,
                            const struct cn_verified *verified)
 {
@@ -162,7 +185,7 @@ void cn_lost_records_found(struct cn_core *core, struct cn_chain *chain,
     }
     if (cn_verified_has_records(verified)) {
         if (verified->has_kept)
-            cn_lost_records_forget(core, chain);
+            found_all(core, chain, verified);
         return;
     }
     /* Only the sum can tell which records belong into a gap. */

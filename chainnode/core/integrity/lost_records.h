@@ -32,5 +32,8 @@ void cn_lost_records_apply(struct cn_core *core, struct cn_chain *chain,
 void cn_losses_load(struct cn_core *core, struct cn_chain *chain);
 /* A LOSS entry is stored on a serving replica. */
 void cn_losses_stored(struct cn_core *core, struct cn_chain *chain);
+/* Whether two records own a chunk in a chain that was never restarted. Its head would release that
+ * chunk with the first of them (R177). */
+bool cn_has_unexpected_owners(const struct cn_chain *chain, const struct cn_verified *verified);
 
 #endif

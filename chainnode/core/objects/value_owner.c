@@ -6,8 +6,6 @@
 #include "chainnode/core/format/rows_version.h"
 #include "chainnode/core/objects/object.h"
 
-enum { OWNER_RECORDS_MAX = 32768 }; /* it bounds the time of a step */
-
 struct search {
     const struct kv *kv;
     const struct cn_object_state *value;
@@ -33,7 +31,7 @@ static enum err visit(struct search *search, const struct kv_scan *records)
     struct cn_value_owner *owner = search->owner;
     struct cn_object_key key;
     struct cn_object_state record;
-    if (++owner->records > OWNER_RECORDS_MAX)
+    if (++owner->records > CN_OWNER_RECORDS_MAX)
         return ERR_TOO_LARGE;
     if (!cn_object_key_decode(records->key, &key) ||
         !cn_object_state_of_row(buf_copy(records->value), &record))

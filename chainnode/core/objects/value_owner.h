@@ -4,6 +4,8 @@
 
 #include "chainnode/core/chunks/structs.h"
 
+enum { CN_OWNER_RECORDS_MAX = 32768 }; /* it bounds the time of a step */
+
 struct cn_value_owner {
     struct cn_object_state state; /* it does not exist if no record was found */
     struct cn_kept_name name;     /* `ended` is none unless it is a kept record */

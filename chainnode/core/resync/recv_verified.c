@@ -59,6 +59,9 @@ static const char *fault_of(const struct cn_verified *verified)
         return "chunks are corrupt: another replica replaces this one";
     if (verified->chunks_missing > 0)
         return "chunks of objects are missing: another replica replaces this one";
+    if (verified->chunks_shared > 0 && cn_verified_has_records(verified))
+        return "two records own the same chunks: another replica replaces this one; if there is "
+               "none, see `catena admin damaged`";
     return "the records do not match the replica checksum: another replica replaces this one. "
            "Check the disk";
 }
@@ -91,7 +94,8 @@ static void judge(struct cn_core *core, struct cn_chain *chain, const struct cn_
     if (verified->has_values)
         chain->proof.needs_values = has_too_many_bad(core, chain, verified);
     if (verified->damaged > verified->damaged_chunks + tolerated_values(core, chain, verified) ||
-        verified->chunks_missing > 0 || chain->proof.needs_values) {
+        verified->chunks_missing > 0 || cn_has_unexpected_owners(chain, verified) ||
+        chain->proof.needs_values) {
         cn_rotten(core, chain, !is_same, fault_of(verified));
         return;
     }
@@ -148,10 +152,12 @@ static void keep_ranges(struct cn_core *core, struct cn_chain *chain,
 
 /* R159: inherited entries may have been made for other records than this replica has. One that
  * adds a change to a feed may replace a change of a lost history, which the checksum does not
- * notice, and leave the following ones without a ledger. */
+ * notice, and leave the following ones without a ledger. R60: nor does a verification from
+ * before them show a record that they could not read. */
 static bool precedes_inherited(const struct cn_chain *chain, const struct cn_verified *verified)
 {
-    return chain->content.is_loss_accepted && verified->position.lsn < chain->inherited;
+    return (chain->content.is_loss_accepted || chain->lost.is_tainted) &&
+           verified->position.lsn < chain->inherited;
 }
 
 /* A doubt has come up during the verification, or entries have made its result useless. */
@@ -192,7 +198,8 @@ void cn_recv_verified(struct cn_core *core, const struct cn_event *event)
     } else if (is_heard) {
         note_corrupt_chunks(core, chain, event->verified);
         if (cn_catch_up_is_on(core) && event->verified->has_chain && !event->verified->is_syncing &&
-            (!cn_verified_has_records(event->verified) || event->verified->chunks_missing > 0))
+            (!cn_verified_has_records(event->verified) || event->verified->chunks_missing > 0 ||
+             cn_has_unexpected_owners(chain, event->verified)))
             distrust_stale_replica(chain);
     }
     if (!is_asked)

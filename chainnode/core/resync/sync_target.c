@@ -597,7 +597,8 @@ void cn_target_judge(struct cn_core *core, struct cn_chain *chain,
     struct cn_verified rest = *verified;
     rest.damaged -= verified->placeholders; /* the source has no more than that (R145) */
     chain->lost.has_placeholders = verified->placeholders > 0;
-    target->is_proven = verified->has_kept && cn_verified_is_whole(&rest);
+    target->is_proven = verified->has_kept && cn_verified_is_whole(&rest) &&
+                        !cn_has_unexpected_owners(chain, verified);
     target->is_different = !target->is_proven;
     chain->ack_due = true;
     cn_chain_touch(core, chain);

@@ -52,7 +52,7 @@ static void end_bucket(struct cn_collection *pass)
 /* R177: a chain that was restarted from an incomplete replica may have a kept record as it was
  * before a restore took its chunks. ERR_BUSY: the stored records cannot tell yet. */
 static enum err find_later_owner(struct round *round, const struct cn_object_key *key,
-                                 const struct cn_object_state *kept, bool *ret_is_found)
+                                 const struct cn_object_state *kept, bool *ret_may_exist)
 {
     struct cn_core *core = round->core;
     const struct cn_chain *chain = round->chain;
@@ -70,7 +70,8 @@ static enum err find_later_owner(struct round *round, const struct cn_object_key
     enum err err =
         cn_value_owner_find(core, chain, key->bucket, key->name, kept, key->ended, &owner);
     round->work += owner.records;
-    *ret_is_found = origin_compare(owner.state.version, kept->version) > 0;
+    /* A search that stops at its limit proves nothing. */
+    *ret_may_exist = origin_compare(owner.state.version, kept->version) > 0 || err == ERR_TOO_LARGE;
     cn_object_state_release(&owner.state);
     return err == ERR_TOO_LARGE ? ERR_OK : err;
 }

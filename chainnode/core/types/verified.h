@@ -85,6 +85,7 @@ struct cn_verified {
     struct id128 missing;
     uint64_t chunks_unnamed;
     struct id128 unnamed;
+    uint64_t chunks_shared; /* two records own them (R163, R177) */
 
     const struct cn_found_chunk *bad_chunks; /* sorted; a chunk may appear twice */
     uint32_t bad_chunks_count;

@@ -65,7 +65,7 @@ static void end_again(struct cn_core *core, struct cn_chain *chain, const struct
     if (!core->is_dead)
         cn_admit(core, chain, &admission);
     buf_unref(admission.payload);
-    /* Chunks that a part and an object both name count as missing until then. */
+    /* Chunks that a part and an object both name make the replica corrupt until then. */
     if (chain->proof.is_rotten)
         chain->proof.again_us = core->now_us + VERIFY_AGAIN_US;
 }

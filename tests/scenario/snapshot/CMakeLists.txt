@@ -4,4 +4,6 @@ foreach(name chain_snapshot_hold chain_snapshot_data chain_snapshot_faults chain
              chain_snapshot_random chain_snapshot_restore)
   catena_unit_test(${name} LIBS catena_chain_snapshots)
 endforeach()
-catena_unit_test(chain_snapshot_given_up LIBS catena_chain_snapshots catena_chain_losses)
+foreach(name chain_snapshot_given_up chain_snapshot_owners)
+  catena_unit_test(${name} LIBS catena_chain_snapshots catena_chain_losses)
+endforeach()

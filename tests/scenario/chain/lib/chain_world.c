@@ -13,7 +13,7 @@
 #include "tests/scenario/chain/lib/world_misses.h"
 #include "tests/scenario/chain/lib/world_orders.h"
 
-static const struct uuid cluster = {.bytes = {1, 2, 3}};
+const struct uuid world_cluster = {.bytes = {1, 2, 3}};
 
 static void tell(void *context, const char *line)
 {
@@ -33,7 +33,7 @@ static void node_options(struct world_node *node, struct cn_options *options)
     *options = (struct cn_options){
         .node = node->id,
         .incarnation = node->incarnation,
-        .cluster = cluster,
+        .cluster = world_cluster,
         .disk = {.bytes = {(uint8_t)node->id}},
         .address = slice_of_text("127.0.0.1:1"),
         .zone = slice_of_text("z"),
@@ -352,7 +352,7 @@ void world_flush(struct world *world)
 static void verify(struct world *world, struct world_node *node, uint32_t chain, uint64_t token,
                    enum cn_depth depth)
 {
-    struct cn_verifier *verifier = cn_verifier_new(&node->kv, &cluster, chain, depth);
+    struct cn_verifier *verifier = cn_verifier_new(&node->kv, &world_cluster, chain, depth);
     struct cn_event event = {.kind = CN_EVENT_VERIFIED, .chain = chain, .token = token};
     bool is_done = false;
     while (event.err == ERR_OK && !is_done)
@@ -490,7 +490,7 @@ void world_check_sums(struct world *world)
         text_init(&fault);
         for (uint32_t chain = 0; chain < world->chains; chain++) {
             if (is_abandoned_joiner(node, chain) ||
-                content_check(&node->kv, &cluster, chain, &fault))
+                content_check(&node->kv, &world_cluster, chain, &fault))
                 continue;
             (void)fputs(text_cstr(&world->story), stderr);
             text_append(&fault, " (chain %u on node %u)", chain, id);
@@ -647,7 +647,7 @@ void world_push(struct world *world, uint32_t id)
     struct wire_message message = {.type = WIRE_CONFIG};
     message.u.config = (struct wire_config){
         .version = world->version,
-        .cluster = cluster,
+        .cluster = world_cluster,
         .chain_count = world->chains,
         .chains_founded = world->chains_founded,
         .chains_wanted = world->chains_wanted,

@@ -34,6 +34,8 @@ struct world_reply {
     struct wire_message message;
 };
 
+extern const struct uuid world_cluster;
+
 struct world_node {
     uint32_t id;
     struct world *world;
