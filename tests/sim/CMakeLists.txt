@@ -181,6 +181,9 @@ set_tests_properties(sim_undone_3736502625 PROPERTIES TIMEOUT 120 LABELS sim)
 # A chain restarts from a replica that has a corrupt chunk and lacks the record that refers to it.
 add_test(NAME sim_unreferenced_3738007961 COMMAND catena-sim --seed 3738007961)
 set_tests_properties(sim_unreferenced_3738007961 PROPERTIES TIMEOUT 120 LABELS sim)
+# A replica is cut off from the masters before the first coding group, and purges a coded upload.
+add_test(NAME sim_groupless_3810014059 COMMAND catena-sim --seed 3810014059)
+set_tests_properties(sim_groupless_3810014059 PROPERTIES TIMEOUT 120 LABELS sim)
 # Promise 11: full links cost no replica.
 add_test(NAME sim_overload COMMAND catena-sim --overload --seed 1 --worlds 12)
 set_tests_properties(sim_overload PROPERTIES TIMEOUT 300 LABELS sim COST 500)

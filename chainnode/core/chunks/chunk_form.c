@@ -35,6 +35,7 @@ void cn_apply_coding_record(struct cn_core *core, struct cn_chain *chain,
     struct cn_attempt attempt;
     struct cn_coding_value value;
     chain->coding.changed_lsn = update->origin.lsn;
+    core->groups.has_seen_coding = true;
     if (update->bucket != cn_coding_bucket(CN_CODING_CODED) ||
         !cn_attempt_key_decode(cn_key_slice(&key), &attempt) ||
         !cn_coding_value_decode(buf_slice(entry->payload), &value) || value.is_decoding ||

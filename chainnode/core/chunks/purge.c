@@ -138,13 +138,20 @@ static bool may_purge(const struct cn_chain *chain, const struct cn_purge *purge
             (chain->content.copied_lsn <= chain->settled.lsn || PLANTED(R178_PURGED_EARLY)));
 }
 
+/* Saves the scans where nothing is coded. A map without groups shows that only if nothing in the
+ * replica follows a newer map: its configuration, an earlier process, or the head's entries. */
+static bool may_use_coding(const struct cn_core *core, const struct cn_chain *chain)
+{
+    return core->groups.by_id.count > 0 || core->groups.has_seen_coding || core->map_version == 0 ||
+           core->map_version < core->map_at_start || core->map_version < chain->row.version;
+}
+
 /* R99: the PURGE record is what tells a head, now or after a failover, that fragments have to go.
  */
 bool cn_purge_is_held(const struct cn_core *core, const struct cn_purge *purge)
 {
     const struct cn_chain *chain = cn_chain_get(core, purge->chain);
-    if (chain == NULL || (core->groups.by_id.count == 0 && core->map_version != 0) ||
-        PLANTED(R99_PURGE_DOES_NOT_WAIT))
+    if (chain == NULL || !may_use_coding(core, chain) || PLANTED(R99_PURGE_DOES_NOT_WAIT))
         return false;
     /* Records from a resync do not show the attempts of the entries that are still to be applied.
      */

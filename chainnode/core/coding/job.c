@@ -22,12 +22,14 @@ static uint64_t newest_policy(const struct cn_core *core)
 void cn_coding_follow_map(struct cn_core *core)
 {
     struct cn_coding *coding = CN_CODING(core);
-    if (coding->changes == core->groups.changes)
+    bool lacks_coder = core->coder == NULL && !list_is_empty(&core->held_purges);
+    if (coding->changes == core->groups.changes && !lacks_coder)
         return;
     coding->changes = core->groups.changes;
     uint64_t version = newest_policy(core);
     if (core->coder == NULL) {
-        if (version == 0 && core->groups.by_id.count == 0 && list_is_empty(&core->held_purges))
+        if (version == 0 && core->groups.by_id.count == 0 && !core->groups.has_seen_coding &&
+            list_is_empty(&core->held_purges))
             return;
         core->coder = mem_calloc(1, sizeof *core->coder);
         list_init(&core->coder->heads);

@@ -60,6 +60,7 @@ struct cn_groups {
     uint64_t coding_rate;     /* bytes per second that this node may code; 0: its own choice */
     uint64_t report_due_us;
     struct wire_coding_report *report; /* only while a heartbeat is being built */
+    bool has_seen_coding;              /* this process has applied a coding record */
 };
 
 /* A snapshot that is being taken (R87). */

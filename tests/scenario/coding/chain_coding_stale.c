@@ -336,6 +336,53 @@ START_TEST(a_backlog_does_not_hold_up_the_other_buckets)
 }
 END_TEST
 
+/* Node 3 gets the entries that code an object, but no map with a group or a policy. */
+static void code_and_delete_behind_node_3(void)
+{
+    world->groups_count = 0;
+    world->coding = (struct wire_coding_policy){0};
+    push_map();
+    world_crash(world, 3, SIZE_MAX);
+    world_restart(world, 3);
+    reconfigure("12");
+    join("3");
+    world->nodes[3].is_deaf = true;
+    world->groups_count = 2;
+    set_shape(2, 1);
+    put_object("a", 1, 2);
+    come_to_rest();
+    expect(world_delete(world, 0, "a"), ERR_OK);
+    world_advance(world, 200000);
+    world_crash(world, 1, SIZE_MAX);
+    world_advance(world, 4000000);
+    ck_assert_uint_eq(count_records(3, 0, CN_CODING_CODED), 1);
+    ck_assert_uint_eq(count_fragments(), 6);
+    world->nodes[3].is_deaf = false;
+    world_restart(world, 1);
+}
+
+START_TEST(a_replica_whose_map_has_no_groups_yet_keeps_its_purge_record)
+{
+    code_and_delete_behind_node_3();
+    reconfigure("3");
+    join("12");
+    come_to_rest();
+    ck_assert_uint_eq(count_fragments(), 0);
+}
+END_TEST
+
+START_TEST(such_a_purge_ends_if_the_replica_never_sees_a_group)
+{
+    code_and_delete_behind_node_3();
+    world->groups_count = 0;
+    world->coding = (struct wire_coding_policy){0};
+    reconfigure("23");
+    join("1");
+    world_advance(world, 4000000);
+    ck_assert_uint_eq(world_rows(world, 3, CN_FAMILY_PURGE, 0), 0);
+}
+END_TEST
+
 int main(void)
 {
     const TTest *tests[] = {
@@ -353,6 +400,8 @@ int main(void)
         writes_that_outpace_coding_do_not_starve_the_rest_of_the_queue,
         a_purge_does_not_scan_the_range_of_deleted_records,
         a_backlog_does_not_hold_up_the_other_buckets,
+        a_replica_whose_map_has_no_groups_yet_keeps_its_purge_record,
+        such_a_purge_ends_if_the_replica_never_sees_a_group,
     };
     return fixture_run("chain_coding_stale", tests, ARRAY_COUNT(tests), coding_set_up);
 }
