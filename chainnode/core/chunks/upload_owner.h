@@ -5,16 +5,22 @@
 
 #include "chainnode/core/chunks/references.h"
 
+struct cn_owner_cursor;
+
 /* Whether a part, object, version or kept record of the key refers to the upload. Also true if one
- * of them cannot be read. It scans, so it is meant for uploads that are about to be deleted. */
+ * of them cannot be read, or if there are too many for one call. Unless `cursor` is NULL, the next
+ * call then reads on; *cursor starts as NULL, and the caller frees it with mem_free. It scans, so
+ * it is meant for uploads that are about to be deleted. */
 bool cn_upload_may_have_owner(struct cn_core *core, const struct cn_chain *chain, uint64_t bucket,
-                              struct slice key, struct id128 upload);
-/* The same for a record that has at least the wanted chunks. It also fills `owner` if that is an
- * object, a version or a kept record, and adds the number of records that it has read to `work`. */
+                              struct slice key, struct id128 upload,
+                              struct cn_owner_cursor **cursor);
+/* Whether a record of the key has at least the wanted chunks, or cannot be read. It stops at a
+ * limit, so false alone does not justify a deletion. It fills `owner` if that is an object, a
+ * version or a kept record, and adds the number of records that it has read to `work`. */
 bool cn_upload_find_owner(struct cn_core *core, const struct cn_chain *chain, uint64_t bucket,
                           struct slice key, struct cn_reference wanted, struct cn_owner *owner,
                           unsigned *work);
-/* Whether an object, version or kept record of the key refers to the upload, or cannot be read. */
+/* False only if no object, version or kept record of the key refers to the upload. */
 bool cn_upload_may_be_published(struct cn_core *core, const struct cn_chain *chain, uint64_t bucket,
                                 struct slice key, struct id128 upload);
 /* Whether a stored part of the key refers to the upload, and no object, version or kept record

@@ -96,7 +96,8 @@ bool cn_cleanup_lone_record(struct cn_core *core, struct cn_chain *chain,
     const struct cn_attempt *attempt = &coded->attempt;
     struct cn_key key = cn_key_attempt(chain->id, CN_CODING_CODED, attempt);
     if (!cn_is_restarted_since(chain, attempt->begun) || !has_no_chunks(core, chain, attempt) ||
-        cn_upload_may_have_owner(core, chain, attempt->bucket, coded->value.key, attempt->upload) ||
+        cn_upload_may_have_owner(core, chain, attempt->bucket, coded->value.key, attempt->upload,
+                                 NULL) ||
         cn_may_be_released(core, chain->id, attempt->upload))
         return false;
     if (chain->coding.head != NULL && !chain->proof.is_rotten && !cn_losses_are_open(chain) &&

@@ -8,6 +8,7 @@
 #include "chainnode/core/format/rows_version.h"
 #include "chainnode/core/integrity/content.h"
 #include "chainnode/core/objects/object.h"
+#include "chainnode/core/objects/value_owner.h"
 #include "chainnode/core/objects/versions.h"
 #include "chainnode/core/replica/rotten.h"
 #include "chainnode/core/state/effects.h"
@@ -138,6 +139,22 @@ bool cn_kept_is_unstored(const struct cn_core *core, const struct cn_chain *chai
             !PLANTED(R177_APPLIED_BEFORE_STORED));
 }
 
+/* R177: the head has ordered the deletion without knowing that this replica would fail to read the
+ * record during a restore (R60). */
+static bool may_have_missed_takeover(struct cn_core *core, const struct cn_chain *chain,
+                                     const struct cn_update *update,
+                                     const struct cn_object_state *kept)
+{
+    if (!chain->lost.is_tainted || !cn_value_has_chunks(kept))
+        return false;
+    struct cn_value_owner owner;
+    enum err err = cn_value_owner_find(core, chain, update->bucket, update->key, kept,
+                                       update->drop_kept.ended, &owner);
+    bool has_later_owner = origin_compare(owner.state.version, kept->version) > 0;
+    cn_object_state_release(&owner.state);
+    return has_later_owner || err != ERR_OK;
+}
+
 void cn_apply_drop_kept(struct cn_core *core, struct cn_chain *chain, const struct cn_entry *entry,
                         struct kv_batch *batch)
 {
@@ -154,7 +171,8 @@ void cn_apply_drop_kept(struct cn_core *core, struct cn_chain *chain, const stru
         return;
     struct cn_row_facts facts = cn_facts_of(&kept);
     cn_content_row(core, chain, CN_FAMILY_OBJECTS, &key, &facts, false);
-    bool is_owner = (kept.kind & CN_VERSION_SHOWN) == 0 && !update->drop_kept.spares_chunks;
+    bool is_owner = (kept.kind & CN_VERSION_SHOWN) == 0 && !update->drop_kept.spares_chunks &&
+                    !may_have_missed_takeover(core, chain, update, &kept);
     if (is_owner || PLANTED(R92_SHARED_CHUNKS_RELEASED))
         cn_release_value(core, update, &kept, batch);
     cn_object_state_release(&kept);
@@ -194,6 +212,7 @@ static void give_away(struct cn_core *core, struct cn_chain *chain, const struct
 void cn_apply_takeover(struct cn_core *core, struct cn_chain *chain, const struct cn_entry *entry,
                        struct kv_batch *batch)
 {
+    chain->takeover_lsn = entry->update.origin.lsn;
     /* R178: a joiner's current records may be from before this entry, and its kept ones from after
      * it. It has then found no owner for the chunks of an earlier entry, and released them. If they
      * are really to go, this entry or a later one releases them again. */

@@ -73,6 +73,7 @@ struct cn_chain {
     struct origin settled;
     uint64_t settled_digest;
     uint64_t apply_emitted;
+    uint64_t takeover_lsn; /* of the last restore that this process has applied (R177) */
     uint64_t committed;
     uint64_t digest; /* at committed */
     uint64_t durable;

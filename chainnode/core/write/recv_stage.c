@@ -194,7 +194,7 @@ void cn_recv_abort(struct cn_core *core, const struct cn_event *event)
         return;
     }
     if (!upload.is_open ||
-        cn_upload_may_have_owner(core, chain, upload.bucket, upload.key, request->upload))
+        cn_upload_may_have_owner(core, chain, upload.bucket, upload.key, request->upload, NULL))
         admission.update.outcome = ERR_UPLOAD_GONE; /* published, aborted or never begun */
     cn_upload_state_release(&upload);
     if (!core->is_dead)

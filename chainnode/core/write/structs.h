@@ -47,6 +47,7 @@ struct cn_upload_watch {
     uint64_t lsn;
     uint64_t since_us;
     uint64_t round;
+    struct cn_owner_cursor *cursor; /* owned; NULL unless its key has very many records */
 };
 
 /* What the heads of this node keep about the clients that write. */

@@ -61,14 +61,15 @@ static bool drop_anchored(struct cn_core *core, struct cn_chain *chain,
 }
 
 static void abort_upload(struct cn_core *core, struct cn_chain *chain,
-                         const struct cn_upload_row *row, struct id128 id)
+                         const struct cn_upload_row *row, struct cn_upload_watch *watch)
 {
+    struct id128 id = watch->upload;
     if (cn_index_upload(core, chain, id, UINT64_MAX) != NULL || !cn_may_admit_own(chain))
         return; /* something happens to it right now, or nothing is admitted */
     if (chain->txns.state == CN_TXNS_INCOMPLETE ||
         cn_txn_holding(core, chain, cn_intent_hash_of_id(core, id)) != NULL)
         return; /* a transaction may still publish it (R81) */
-    if (cn_upload_may_have_owner(core, chain, row->bucket, row->key, id) ||
+    if (cn_upload_may_have_owner(core, chain, row->bucket, row->key, id, &watch->cursor) ||
         drop_anchored(core, chain, row, id))
         return;
     TRACE(&core->options.trace, "chain %u: abandoned upload %016llx%016llx is dropped", chain->id,
@@ -92,12 +93,14 @@ static void watch_row(struct cn_core *core, struct cn_chain *chain, struct slice
     if (watch == NULL)
         return;
     if (watch->lsn != row->lsn) {
+        mem_free(watch->cursor);
+        watch->cursor = NULL;
         watch->lsn = row->lsn;
         watch->since_us = core->now_us;
     }
     watch->round = CN_WRITERS(core)->upload_round;
     if (core->now_us - watch->since_us >= core->options.upload_idle_us)
-        abort_upload(core, chain, row, id);
+        abort_upload(core, chain, row, watch);
 }
 
 static enum err watch_chain(struct cn_core *core, struct cn_chain *chain)
@@ -132,6 +135,7 @@ static void sweep_watches(struct cn_core *core)
                 at->next = map_get(&kept, hash);
                 (void)map_put(&kept, hash, at);
             } else {
+                mem_free(at->cursor);
                 mem_free(at);
                 CN_WRITERS(core)->upload_watches_count--;
             }

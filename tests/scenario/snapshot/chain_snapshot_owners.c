@@ -1,8 +1,11 @@
-/* A kept record that has missed a restore still claims the restored object's chunks (R177). */
+/* Chunks stay while a record owns them, although a kept record that has missed a restore (R177) or
+ * a reopened upload (R12) claims them too. */
 #include "chainnode/core/format/kept_key.h"
 #include "chainnode/core/format/rows_version.h"
 #include "chainnode/core/integrity/verify.h"
+#include "chainnode/core/objects/kept.h"
 #include "chainnode/core/objects/value_owner.h"
+#include "chainnode/core/state/state.h"
 #include "tests/scenario/losses/losses.h"
 #include "tests/scenario/snapshot/snapshots.h"
 
@@ -159,6 +162,29 @@ START_TEST(a_scrub_from_before_the_restore_does_not_clear_the_replica)
 }
 END_TEST
 
+/* A former head may have ordered that while this replica had a backlog of entries to apply. */
+static size_t count_releases_of_inherited_drop(void)
+{
+    struct world_node *node = &world->nodes[1];
+    struct cn_object_key key;
+    ck_assert(cn_object_key_decode(cn_key_slice(&owner), &key));
+    const struct cn_entry entry = {.update = cn_drop_kept_of(&key)};
+    struct kv_batch *batch = kv_batch_new();
+    cn_apply_drop_kept(node->core, cn_chain_get(node->core, 0), &entry, batch);
+    ck_assert_int_eq(kv_memory_apply(node->store, batch), ERR_OK);
+    kv_batch_free(batch);
+    ck_assert_uint_eq(count_kept(1), 0);
+    return world_rows(world, 1, CN_FAMILY_PURGE, 0);
+}
+
+START_TEST(an_inherited_deletion_of_the_former_owner_releases_no_chunks)
+{
+    keep_object();
+    miss_restore();
+    ck_assert_uint_eq(count_releases_of_inherited_drop(), 0);
+}
+END_TEST
+
 /* All but one go straight to the store, because so many puts would take seconds. */
 static void add_versions(unsigned count)
 {
@@ -191,6 +217,62 @@ START_TEST(the_chunks_stay_if_the_key_has_too_many_versions_to_search)
 }
 END_TEST
 
+/* The record that a late duplicate of a lost chunk would write. */
+static void put_and_reopen(void)
+{
+    struct world_node *node = &world->nodes[1];
+    struct wire_put request = {.upload.low = 7, .size = 1, .chunk_bytes = 1, .chunk_count = 1};
+    struct cn_key key = cn_key_upload(0, request.upload);
+    struct buf *record;
+    (void)world_stage(world, 0, "a", request.upload.low, 0, "1");
+    world_advance(world, 300000);
+    ck_assert_int_eq(kv_get(&node->kv, CN_FAMILY_UPLOADS, cn_key_slice(&key), &record), ERR_OK);
+    expect(send_put("a", slice_of(NULL, 0), request), ERR_OK);
+    settle();
+    struct kv_batch *batch = kv_batch_new();
+    kv_batch_put(batch, CN_FAMILY_UPLOADS, cn_key_slice(&key), buf_slice(record), NULL);
+    ck_assert_int_eq(kv_memory_apply(node->store, batch), ERR_OK);
+    kv_batch_free(batch);
+    buf_unref(record);
+}
+
+static void keep_versions_on_one_replica(void)
+{
+    stop_node(2);
+    reconfigure("1");
+    world->versioning = WIRE_VERSIONING_ON;
+    push_map();
+}
+
+static void abandon_uploads(void)
+{
+    for (unsigned i = 0; i < 25; i++)
+        world_advance(world, 1000000);
+}
+
+START_TEST(a_reopened_upload_keeps_the_chunks_of_the_oldest_of_many_versions)
+{
+    keep_versions_on_one_replica();
+    put_and_reopen();
+    add_versions(CN_OWNER_RECORDS_MAX);
+    abandon_uploads();
+    ck_assert_uint_eq(count_chunks(), 1);
+    expect(world_abort(world, 0, "a", 7), ERR_UPLOAD_GONE);
+    ck_assert_uint_eq(count_chunks(), 1);
+}
+END_TEST
+
+START_TEST(an_abandoned_upload_of_a_key_with_many_versions_is_deleted)
+{
+    keep_versions_on_one_replica();
+    add_versions(CN_OWNER_RECORDS_MAX + 1);
+    (void)world_stage(world, 0, "a", 7, 0, "1");
+    ck_assert_uint_eq(count_chunks(), 1);
+    abandon_uploads();
+    ck_assert_uint_eq(count_chunks(), 0);
+}
+END_TEST
+
 int main(void)
 {
     const TTest *tests[] = {
@@ -198,7 +280,10 @@ int main(void)
         a_chain_restart_heals_the_chain_and_keeps_the_snapshot,
         another_loss_does_not_make_the_replica_forget_the_former_owner,
         a_scrub_from_before_the_restore_does_not_clear_the_replica,
+        an_inherited_deletion_of_the_former_owner_releases_no_chunks,
         the_chunks_stay_if_the_key_has_too_many_versions_to_search,
+        a_reopened_upload_keeps_the_chunks_of_the_oldest_of_many_versions,
+        an_abandoned_upload_of_a_key_with_many_versions_is_deleted,
     };
     return fixture_run("chain_snapshot_owners", tests, ARRAY_COUNT(tests), set_up);
 }
