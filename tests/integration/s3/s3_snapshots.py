@@ -117,6 +117,8 @@ class Snapshots(Case):
             self.assertEqual(client.request("HEAD", name).status, 404)
             self.refused(client.request("PUT", name, "k"), 404, "NoSuchBucket")
             self.refused(client.request("PUT", name), 400, "InvalidBucketName")
+        for name in ("a--b--snap", "bucket----snap"):  # reserved, although no snapshot can have these names
+            self.refused(owner.request("PUT", name), 400, "InvalidBucketName")
         self.refused(guest.request("PUT", "elsewhere--other--snap"), 403, "AccessDenied")
 
     def test_longest_names_have_an_alias(self):

@@ -3,7 +3,6 @@
 
 #include "tools/gateway/auth/auth.h"
 #include "tools/gateway/auth/buckets.h"
-#include "tools/gateway/auth/snapshots.h"
 #include "tools/gateway/object/protection.h"
 #include "tools/gateway/ops/op_acl.h"
 #include "tools/gateway/response/fields.h"
@@ -253,7 +252,7 @@ static void create_bucket(struct s3 *s3, const char *location, struct slice tags
     const char *detail = NULL;
     enum catena_status status = catena_bucket_create(s3->gateway->client, s3->route.bucket);
     bool is_new = status == CATENA_OK;
-    if (status == CATENA_INVALID && s3_may_name_snapshot(s3)) {
+    if (status == CATENA_INVALID) { /* the route has checked every other rule for names */
         s3_fail(s3, S3_InvalidBucketName,
                 "Names like BUCKET--NAME--snap are reserved for snapshots. Choose another name.");
         return;
