@@ -110,6 +110,7 @@ admin bucket-public data off         # overrules the paused setting
 admin restore-confirm --json
 [ "$(jq -c '[.paused[].kind]' "$work/out")" = '["lifecycle","policy"]' ] || complain "paused: $(cat "$work/out")"
 admin restore-discard lifecycle data --yes
+shows 'lifecycle data: to be discarded'
 admin restore-confirm --yes
 expect 200 - shop/new
 expect 403 - data/new

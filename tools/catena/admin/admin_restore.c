@@ -127,7 +127,10 @@ static void show_section(struct review *review, const char *bucket, struct slice
         (void)printf("%s %s: changed since the restore, and stays as it is now\n",
                      paused_name(kind), bucket);
     } else if (!review->cli->is_quiet) {
-        (void)printf("%s %s: if confirmed, %s\n", paused_name(kind), bucket, effects[kind]);
+        if (review->is_acting && !review->is_confirmed)
+            (void)printf("%s %s: to be discarded\n", paused_name(kind), bucket);
+        else
+            (void)printf("%s %s: if confirmed, %s\n", paused_name(kind), bucket, effects[kind]);
         print_indented(bytes);
     }
 }
