@@ -378,6 +378,25 @@ is '.catena-mount/renames/r .catena-mount/top file' eval "\"\$catena\" ls -r rig
 fill mounted .catena-mount/renames/m
 would 'store file' sync --delete mounted catena:left
 
+say "names that leave no room for a sidecar"
+long=$(printf '%0255d' 0)
+fill long "$long"
+ok cp -r --sidecar long catena:box/long
+ok put six "box/long/$long" && ok put six "box/long/$long/below"
+ok cp -r --sidecar catena:box/long long.back
+is "$long $long/.catena-object $long/below" files_in long.back
+ok put six "box/typed/${long:4}.txt"
+refused 1 'catena-meta: File name too long' "$catena" cp -r --sidecar catena:box/typed typed.back
+is '' files_in typed.back
+ok put six "box/long/${long}0"
+refused 1 'longer than 255 bytes' "$catena" cp -r catena:box/long long.back
+
+say "an upload of sidecars without --sidecar"
+fill forgotten a a.catena-meta b b.catena-meta
+ok cp -r forgotten catena:box/forgotten
+is 1 grep -c -e --sidecar "$work/stderr"
+is 'a a.catena-meta b b.catena-meta' keys_in box/forgotten
+
 say "content types"
 is image/jpeg header box/site/a.jpg content-type
 holds '.content_type == "image/jpeg"' stat box/site/a.jpg

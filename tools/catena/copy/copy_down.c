@@ -267,7 +267,7 @@ static bool move_sidecar_inside(const struct local_place *place, char **ret_erro
     int inside = local_tree_open(place->directory, place->name, strlen(place->name), 0);
     bool is_good = (inside >= 0 &&
                     renameat(place->directory, sidecar, inside, NESTED_FILE KEEP_SUFFIX) == 0) ||
-                   errno == ENOENT;
+                   keep_sidecar_is_absent(sidecar, errno);
     if (!is_good)
         *ret_error = cli_format("cannot move %s" KEEP_SUFFIX ": %s", place->path, strerror(errno));
     if (inside >= 0)
@@ -444,8 +444,9 @@ static void fetch(struct tree *tree, const struct catena_list_item *item)
         (copy->keep.is_sidecar && keep_is_sidecar(path))) {
         copy_failed(
             copy, CLI_FAILED,
-            cli_format("cannot fetch %s/%s: the key is not a valid relative path (use catena get)",
-                       copy->name->bucket, item->key));
+            cli_format("cannot fetch %s/%s: the key is not a valid relative path (use catena get): "
+                       "a name in it is empty, reserved, or longer than %d bytes",
+                       copy->name->bucket, item->key, NAME_MAX));
         return;
     }
     if (!make_top(tree))

@@ -22,6 +22,7 @@ struct tree {
     struct copy *copy;
     int top;
     struct sync sync; /* empty unless this is a sync */
+    bool has_noted_sidecar;
     pthread_mutex_t mutex;
     struct change *to_store; /* guarded: files whose attributes could not be changed in place */
 };
@@ -372,6 +373,18 @@ static void skip_sidecar(struct copy *copy, const struct local_entry *sidecar)
     free(other);
 }
 
+/* A restore that forgets --sidecar would otherwise drop all metadata unnoticed. */
+static void note_sidecar(struct tree *tree, const struct local_entry *sidecar)
+{
+    struct copy *copy = tree->copy;
+    if (!tree->has_noted_sidecar)
+        pool_say(&copy->pool, CLI_OK,
+                 cli_format("%s/%s and any other sidecars are copied as ordinary files; to restore "
+                            "the metadata in them, use cp --sidecar",
+                            copy->directory, sidecar->path));
+    tree->has_noted_sidecar = true;
+}
+
 static bool goes_on(void *context)
 {
     const struct tree *tree = context;
@@ -442,6 +455,8 @@ static local_findings visit(void *context, const struct local_entry *file)
         skip_sidecar(copy, file);
         return 0;
     }
+    if (!copy->options->is_sync && keep_is_sidecar(file->name))
+        note_sidecar(tree, file);
     if (!is_stored(copy, file->status.st_mode)) {
         copy_skipped(copy, cli_format("skipped %s/%s: %s", copy->directory, file->path,
                                       kind_of(file->status.st_mode)));

@@ -44,6 +44,14 @@ char *keep_sidecar_of(const char *path)
     return cli_format("%s" KEEP_SUFFIX, path);
 }
 
+bool keep_sidecar_is_absent(const char *sidecar, int why)
+{
+    const char *slash = strrchr(sidecar, '/');
+    /* If only the whole path is too long, the file may exist. */
+    return why == ENOENT ||
+           (why == ENAMETOOLONG && strlen(slash != NULL ? slash + 1 : sidecar) > NAME_MAX);
+}
+
 /* The name as user metadata; empty if the attribute is something else. */
 static struct slice user_name(const struct attribute *attribute)
 {
@@ -166,7 +174,7 @@ static bool write_sidecar(const struct local_place *beside, const struct attribu
     bool is_good = true;
     if (attributes->count == 0) {
         /* One of an earlier copy would tell of another object. */
-        is_good = unlinkat(place.directory, name, 0) == 0 || errno == ENOENT;
+        is_good = unlinkat(place.directory, name, 0) == 0 || keep_sidecar_is_absent(name, errno);
         if (!is_good)
             *ret_error = cli_format("cannot remove %s: %s", path, strerror(errno));
     } else {
@@ -286,7 +294,7 @@ static bool read_sidecar(const char *path, struct kept *kept, char **ret_error)
     char *problem = NULL;
     bool is_good = true;
     int fd = open(sidecar, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
-    if (fd < 0 && errno == ENOENT)
+    if (fd < 0 && keep_sidecar_is_absent(sidecar, errno))
         goto out;
     if (fd < 0) {
         is_good = failed(path, errno, ret_error);

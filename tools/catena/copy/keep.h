@@ -60,5 +60,7 @@ void keep_report(const struct keep *keep, const struct cli *cli);
 bool keep_is_sidecar(const char *path);
 /* "FILE.catena-meta"; free it. */
 char *keep_sidecar_of(const char *path);
+/* Whether the errno of a call on this sidecar means that it does not exist. */
+bool keep_sidecar_is_absent(const char *sidecar, int why);
 
 #endif
