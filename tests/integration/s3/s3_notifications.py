@@ -225,6 +225,8 @@ def kills(first):
     grow(second.bucket, "k", range(20))
     check_grown("k", 20)
     check("each once", len(hook.messages) == 120 and second.figure("delivered_total") == 0, len(hook.messages))
+    turns = (WORK / "notify.log").read_text().count("event=notifying ")
+    check("it keeps its lock when it stores its position", turns == 1, turns)
     section("it is paused while the target fails")
     hook.status = lambda: 503
     grow(second.bucket, "k", range(20, 30))

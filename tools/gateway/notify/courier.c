@@ -36,7 +36,7 @@ struct shift {
     char *stored;  /* the position that the masters have */
     char *reached; /* behind all that is delivered; NULL: the stored one */
     uint64_t stored_ms;
-    uint64_t config_version; /* of the configuration that the rules are from */
+    uint64_t config_version; /* of the configuration with these rules and `stored` */
     uint64_t delivered;      /* messages */
     struct parcel parcel;
 };
@@ -146,6 +146,8 @@ static enum catena_status store_position(struct shift *shift)
         free(shift->stored);
         shift->stored = shift->reached;
         shift->reached = NULL;
+        /* Match no version: the table of buckets may still have the old position. */
+        shift->config_version = UINT64_MAX;
     }
     return status;
 }
