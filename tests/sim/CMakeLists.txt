@@ -184,6 +184,9 @@ set_tests_properties(sim_unreferenced_3738007961 PROPERTIES TIMEOUT 120 LABELS s
 # A replica is cut off from the masters before the first coding group, and purges a coded upload.
 add_test(NAME sim_groupless_3810014059 COMMAND catena-sim --seed 3810014059)
 set_tests_properties(sim_groupless_3810014059 PROPERTIES TIMEOUT 120 LABELS sim)
+# A stale replica deletes a kept record that a replica with a hanging disk still has as the current one.
+add_test(NAME sim_kept_600000045 COMMAND catena-sim --seed 600000045)
+set_tests_properties(sim_kept_600000045 PROPERTIES TIMEOUT 120 LABELS sim)
 # Promise 11: full links cost no replica.
 add_test(NAME sim_overload COMMAND catena-sim --overload --seed 1 --worlds 12)
 set_tests_properties(sim_overload PROPERTIES TIMEOUT 300 LABELS sim COST 500)

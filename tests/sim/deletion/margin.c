@@ -4,10 +4,12 @@
 #include "chainnode/core/chunks/references.h"
 #include "chainnode/core/format/chunk_record.h"
 #include "chainnode/core/format/disk_chains.h"
+#include "chainnode/core/format/kept_key.h"
 #include "chainnode/core/format/rows_codec.h"
 #include "chainnode/core/format/rows_multi.h"
 #include "chainnode/core/format/rows_version.h"
 #include "chainnode/core/format/set_aside_stored.h"
+#include "chainnode/core/state/rows_log.h"
 #include "tests/sim/check/restarts.h"
 #include "tests/sim/coding/stripes.h"
 #include "tests/sim/deletion/losses.h"
@@ -192,6 +194,37 @@ static bool is_needed(struct survey *survey, uint32_t chain, const struct row *r
            has_row(survey, id, chain, row) && !losses_have_row(survey->node, row->family, row->key);
 }
 
+static bool has_entry(struct survey *survey, uint32_t id, uint32_t chain, struct origin origin)
+{
+    struct cn_key key = cn_key_pending(chain, origin.lsn);
+    struct buf *value = get_in(survey, id, chain, CN_FAMILY_PENDING, cn_key_slice(&key));
+    struct cn_pending_row entry;
+    bool has = value != NULL &&
+               cn_pending_row_decode(cn_key_slice(&key), buf_slice(value), &entry) &&
+               origin_compare(entry.update.origin, origin) == 0;
+    buf_unref(value);
+    return has;
+}
+
+/* While the entry that ends a kept record is only in the log, the record is under its former key,
+ * in an encoding that may differ. */
+static bool will_keep_row(struct survey *survey, uint32_t id, uint32_t chain, struct slice key,
+                          const struct cn_object_row *kept)
+{
+    struct cn_key former;
+    struct origin ended;
+    if (!cn_kept_key_decode(key, &former, &ended))
+        return false;
+    struct buf *value = get_in(survey, id, chain, CN_FAMILY_OBJECTS, cn_key_slice(&former));
+    struct cn_object_row record;
+    bool is_same = value != NULL && cn_object_row_decode(buf_slice(value), &record) &&
+                   origin_compare(record.version, kept->version) == 0 &&
+                   record.checksum == kept->checksum;
+    buf_unref(value);
+    return is_same && origin_compare(position_on(survey, id, chain), ended) < 0 &&
+           has_entry(survey, id, chain, ended);
+}
+
 /* A replica that has applied less than the stale one has the rest in its log. */
 static bool has_row_in_log(struct survey *survey, uint32_t id, uint32_t chain,
                            const struct row *row)
@@ -201,7 +234,8 @@ static bool has_row_in_log(struct survey *survey, uint32_t id, uint32_t chain,
     if (origin_is_none(own) || !cm_row_has_node(orders_chain(chain), id))
         return false;
     if (row->family == CN_FAMILY_OBJECTS && cn_object_row_decode(row->value, &record))
-        return origin_compare(own, record.version) < 0;
+        return origin_compare(own, record.version) < 0 ||
+               will_keep_row(survey, id, chain, row->key, &record);
     return row->family == CN_FAMILY_MULTI &&
            origin_compare(own, position_on(survey, foremost(survey, chain), chain)) < 0;
 }
