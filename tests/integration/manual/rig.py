@@ -44,6 +44,10 @@ def ip(arguments):
     subprocess.run(["ip", *arguments.split()], check=True)
 
 
+def has_switch():
+    return subprocess.run(["ip", "link", "show", "switch"], capture_output=True, check=False).returncode == 0
+
+
 class Host:
     """A machine with one open shell, and its own processes, network and mounts. Its root file system is read-only."""
 
@@ -179,7 +183,7 @@ class Host:
     def connect(self):
         """Plugs the host into a switch that leads only to the other hosts."""
         port = f"port-{self.shell.pid}"
-        if subprocess.run(["ip", "link", "show", "switch"], capture_output=True, check=False).returncode != 0:
+        if not has_switch():
             ip("link add switch up type bridge")
         ip(f"link add {port} up master switch type veth peer name cable netns {self.shell.pid}")
         self.sh(f"ip addr add {ADDRESSES[self.name]}/24 dev cable && ip link set cable up")
@@ -250,6 +254,9 @@ def main(page, *scenarios):
             for host in Scenario.hosts:
                 host.shell.kill()
                 host.shell.wait()
+            # A closing socket keeps a dead host's network alive, which would answer ARP for the next scenario's host.
+            if has_switch():
+                ip("link delete switch")
     marked = [block.name for block in manual_blocks.blocks_of(page) if block.name]
     left_out = [name for name in marked if (page, name) not in Scenario.blocks_run]
     assert sys.argv[1:] or not left_out, f"no scenario has run these blocks of {page}: {left_out}"
