@@ -26,12 +26,21 @@ static int compare_safety(const struct rated *a, const struct rated *b)
     return by != 0 ? by : order(a->shared_sum, b->shared_sum);
 }
 
+static int compare_replicas(const struct pl_candidate *a, const struct pl_candidate *b)
+{
+    int by = order(b->is_complete, a->is_complete);
+    if (by == 0)
+        by = order(b->epoch, a->epoch);
+    return by != 0 ? by : order(b->lsn, a->lsn);
+}
+
 /* Whether the chain should wait for a busy node instead of taking one of lower rank. All nodes take
  * resyncs at the same rate, so without waiting a small disk would get as many as a large one. */
 static bool is_worth_waiting_for(const struct rated *busy, const struct rated *instead)
 {
     uint64_t weight = instead->candidate->node.weight;
     return compare_safety(busy, instead) < 0 ||
+           compare_replicas(busy->candidate, instead->candidate) < 0 ||
            (!instead->candidate->has_data && busy->candidate->node.weight > weight + weight / 4);
 }
 
@@ -40,6 +49,8 @@ static int compare_rated(const void *left, const void *right)
     const struct rated *a = left;
     const struct rated *b = right;
     int by = compare_safety(a, b);
+    if (by == 0)
+        by = compare_replicas(a->candidate, b->candidate);
     if (by == 0)
         by = order(b->candidate->has_data, a->candidate->has_data);
     if (by == 0) /* (load + 1) / weight: what it would carry, by capacity */

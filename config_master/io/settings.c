@@ -141,7 +141,8 @@ static size_t fill_times(struct master_settings *s, struct args_option *options)
                              .initial = "4",
                              .minimum = 1,
                              .maximum = 65536,
-                             .help = "maximum concurrent resyncs to or from one node"};
+                             .help = "maximum concurrent full resyncs to or from one node; "
+                                     "as many returning replicas can catch up besides"};
     options[count++] = (struct args_option){.name = "snapshot-entries",
                                             .kind = ARGS_U32,
                                             .value = &s->snapshot_entries,

@@ -2,6 +2,7 @@
 
 #include "base/buf.h"
 #include "config_master/core/leader/context.h"
+#include "config_master/core/leader/live.h"
 
 const struct cm_seen *cm_seen_find(const struct cm_core *core, uint32_t chain, uint32_t node)
 {
@@ -45,6 +46,12 @@ void cm_books_row_changed(struct cm_core *core, uint32_t chain)
         book->short_since_us = 0;
     else if (book->short_since_us == 0)
         book->short_since_us = core->now_us;
+    if (cm_member_find(row->members, row->members_count, book->returner) < row->members_count) {
+        struct cm_live *live = cm_live(core, book->returner.node);
+        if (live != NULL)
+            live->rejoined_us = core->now_us;
+        book->returner = (struct wire_member){0};
+    }
     if (book->is_alarm_of_halt && !cm_chain_is_halted(core, chain)) {
         book->is_alarm_of_halt = false;
         book->alarm[0] = '\0';

@@ -48,6 +48,8 @@ struct cm_chain_book {
     uint64_t target_used; /* space used on the target when this leader ordered the latest move */
     uint32_t target;      /* that node; 0: none */
     uint32_t joiner;      /* of the active row, before its newest change; 0: none */
+    /* The latest joiner that this leader chose for its stale replica, until that is a member. */
+    struct wire_member returner;
     struct cm_seen seen[CM_SEEN];
     struct cm_chain_jobs jobs;
 };

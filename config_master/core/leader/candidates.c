@@ -1,5 +1,7 @@
 #include "config_master/core/leader/candidates.h"
 
+#include <string.h>
+
 #include "base/contract.h"
 #include "config_master/core/leader/books.h"
 #include "config_master/core/leader/context.h"
@@ -7,22 +9,26 @@
 #include "config_master/core/leader/disks.h"
 #include "config_master/core/leader/links.h"
 #include "config_master/core/leader/live.h"
-#include "config_master/core/leader/marks.h"
 #include "config_master/core/leader/patience.h"
 #include "config_master/core/leader/rescue.h"
 #include "config_master/core/leader/space.h"
 #include "config_master/core/leader/topology.h"
 #include "placement/placement.h"
 
-/* Copies of moves are counted apart: repairs do not wait for them. */
-static void count(struct cm_core *core, struct wire_member member, bool is_copy, bool is_move)
+/* Nodes that start together register within so many times the grace period of a chain's restart. */
+enum { ARRIVAL_GRACES = 6 };
+
+/* Counts the resync to the row's joiner at both of its ends. */
+static void count_resync(struct cm_core *core, const struct plan_row *row, enum cm_resync_kind kind)
 {
-    struct cm_live *live = member.node == 0 ? NULL : cm_live(core, member.node);
-    if (live == NULL)
-        return;
-    live->load++;
-    live->joins += is_copy && !is_move ? 1 : 0;
-    live->moves += is_copy && is_move ? 1 : 0;
+    struct cm_live *tail = cm_live(core, row->members[row->members_count - 1].node);
+    struct cm_live *joiner = cm_live(core, row->joiner.node);
+    if (tail != NULL)
+        tail->resyncs[kind]++;
+    if (joiner != NULL) {
+        joiner->resyncs[kind]++;
+        joiner->load++;
+    }
 }
 
 void cm_candidates_begin(struct cm_core *core)
@@ -31,41 +37,50 @@ void cm_candidates_begin(struct cm_core *core)
     struct cm_live *live;
     while ((live = map_next(&core->lives, &cursor, NULL)) != NULL) {
         live->load = 0;
-        live->joins = 0;
-        live->moves = 0;
+        memset(live->resyncs, 0, sizeof live->resyncs);
     }
     for (uint32_t i = 0; i < core->state->chain_count; i++) {
         const struct plan_row *row = &core->state->chains[i].active;
-        bool has_joiner = row->joiner.node != 0;
-        bool is_move = core->state->chains[i].leaver != 0;
         for (uint32_t j = 0; j < row->members_count; j++)
-            count(core, row->members[j], has_joiner && j + 1 == row->members_count, is_move);
-        count(core, row->joiner, has_joiner, is_move);
+            if ((live = cm_live(core, row->members[j].node)) != NULL)
+                live->load++;
+        if (row->joiner.node == 0)
+            continue;
+        bool has_returned = cm_member_equal(row->joiner, core->books[i].returner);
+        count_resync(core, row,
+                     core->state->chains[i].leaver != 0 ? CM_RESYNC_MOVE
+                     : has_returned                     ? CM_RESYNC_RETURN
+                                                        : CM_RESYNC_FULL);
     }
     cm_topology_weigh(core);
     cm_space_count(core);
 }
 
+static enum cm_resync_kind kind_of_repair(const struct cm_core *core, uint32_t chain, uint32_t node)
+{
+    return cm_rescue_is_intact(core, node, chain) ? CM_RESYNC_RETURN : CM_RESYNC_FULL;
+}
+
 void cm_candidates_count_join(struct cm_core *core, const struct plan_row *row)
 {
     PRE(row->joiner.node != 0);
-    struct cm_live *tail = cm_live(core, row->members[row->members_count - 1].node);
-    if (tail != NULL)
-        tail->joins++;
-    count(core, row->joiner, true, false);
+    enum cm_resync_kind kind = kind_of_repair(core, row->chain, row->joiner.node);
+    if (kind == CM_RESYNC_RETURN)
+        core->books[row->chain].returner = row->joiner;
+    count_resync(core, row, kind);
     struct cm_live *joiner = cm_live(core, row->joiner.node);
     if (joiner != NULL)
         cm_space_claim(core, joiner, row->chain);
 }
 
-/* Alive as far as we heard ourselves, past its re-admission delay, not told to leave, and reachable
- * from the tail. */
+/* Alive as far as we heard ourselves, past its re-admission delay within `wait_us`, not told to
+ * leave, and reachable from the tail. */
 static bool may_join(const struct cm_core *core, const struct cm_node *node,
-                     const struct cm_live *live, const struct plan_row *row)
+                     const struct cm_live *live, const struct plan_row *row, uint64_t wait_us)
 {
     uint32_t tail = row->members[row->members_count - 1].node;
     return live != NULL && live->was_alive && live->beat_us != 0 && live->is_reported &&
-           live->incarnation == node->incarnation && core->now_us >= live->readmit_us &&
+           live->incarnation == node->incarnation && core->now_us + wait_us >= live->readmit_us &&
            !node->is_draining && !cm_disk_is_bad(core, live) &&
            !cm_rescue_blocks(core, node->id, row->chain) &&
            !cm_corruption_spares(core, row->chain, node->id) &&
@@ -79,43 +94,31 @@ bool cm_candidates_may_move(struct cm_core *core, const struct plan_row *row, ui
     struct cm_live *tail = cm_live(core, tail_id);
     struct cm_live *live = cm_live(core, to);
     const struct cm_node *node = cm_state_node(core->state, to);
-    if (node == NULL || tail == NULL || !may_join(core, node, live, row) || live->is_full ||
-        tail->moves >= moves_max || live->moves >= moves_max)
+    if (node == NULL || tail == NULL || !may_join(core, node, live, row, 0) || live->is_full ||
+        tail->resyncs[CM_RESYNC_MOVE] >= moves_max || live->resyncs[CM_RESYNC_MOVE] >= moves_max)
         return false;
-    tail->moves++;
-    live->moves++;
+    tail->resyncs[CM_RESYNC_MOVE]++;
+    live->resyncs[CM_RESYNC_MOVE]++;
     cm_space_claim(core, live, row->chain);
     return true;
 }
 
-static bool has_room(struct cm_core *core, uint32_t node)
+/* Whether the tail and that node can both take the resync that the node would need. */
+static bool have_room(struct cm_core *core, const struct plan_row *row, uint32_t node)
 {
+    const struct cm_live *tail = cm_live(core, row->members[row->members_count - 1].node);
     const struct cm_live *live = cm_live(core, node);
-    return live != NULL && live->joins < core->options.joins_per_node_max;
+    enum cm_resync_kind kind = kind_of_repair(core, row->chain, node);
+    return tail != NULL && tail->resyncs[kind] < core->options.joins_per_node_max && live != NULL &&
+           live->resyncs[kind] < core->options.joins_per_node_max;
 }
 
 bool cm_candidates_have_room(struct cm_core *core, const struct plan_row *row)
 {
-    if (!has_room(core, row->members[row->members_count - 1].node))
-        return false;
     for (uint32_t i = 0; i < core->state->node_count; i++) {
         uint32_t node = core->state->nodes[i]->id;
-        uint32_t member = 0;
-        while (member < row->members_count && row->members[member].node != node)
-            member++;
-        if (member == row->members_count && has_room(core, node))
+        if (!cm_row_has_node(row, node) && have_room(core, row, node))
             return true;
-    }
-    return false;
-}
-
-static bool reports_data(const struct cm_core *core, uint32_t chain, const struct cm_node *node)
-{
-    for (uint32_t i = 0; i < CM_SEEN; i++) {
-        const struct cm_seen *seen = &core->books[chain].seen[i];
-        if (seen->member.node == node->id && seen->member.incarnation == node->incarnation)
-            return (seen->flags & WIRE_REPORT_HOLDS) != 0 &&
-                   !cm_marks_is_rolled_back(core, chain, seen);
     }
     return false;
 }
@@ -123,9 +126,7 @@ static bool reports_data(const struct cm_core *core, uint32_t chain, const struc
 /* A node that has a stale or partial replica needs space only for the difference. */
 static bool has_replica(struct cm_core *core, uint32_t chain, const struct cm_live *live)
 {
-    const struct cm_seen *seen = cm_seen_find(core, chain, live->node);
-    return live->old_copies > 0 && seen != NULL && seen->member.incarnation == live->incarnation &&
-           (seen->flags & (WIRE_REPORT_HOLDS | WIRE_REPORT_SYNCING)) != 0;
+    return live->old_copies > 0 && cm_rescue_has_data(core, live->node, chain);
 }
 
 static bool lacks_space(struct cm_core *core, uint32_t chain, const struct cm_live *live)
@@ -198,13 +199,34 @@ static bool cancels_substitute(struct cm_core *core, const struct plan_row *row,
     return true;
 }
 
+/* R71: an unfinished full resync gives way to a node that has returned with its replica, but only
+ * once to the same process. A chain that lacks records is left alone, because the new epoch would
+ * bar that node again (R144). */
+static bool has_returner(struct cm_core *core, const struct plan_row *row)
+{
+    struct wire_member tried = core->books[row->chain].returner;
+    const struct cm_seen *tail =
+        cm_seen_find(core, row->chain, row->members[row->members_count - 1].node);
+    if (cm_member_equal(row->joiner, tried) ||
+        (tail != NULL && tail->epoch == row->epoch && (tail->flags & WIRE_REPORT_SYNCED) != 0) ||
+        cm_corruption_lacks_records(core, row->chain, row->members[0]))
+        return false;
+    uint32_t best = 0;
+    return cm_candidates(core, row, &best, 1) == 1 && best != row->joiner.node &&
+           cm_rescue_is_intact(core, best, row->chain) &&
+           !cm_member_equal(tried, (struct wire_member){best, cm_live(core, best)->incarnation});
+}
+
 /* The chain may be larger than assumed. Its next target needs twice the space that this one has
  * used up, so that it does not fill one disk after the other. */
 bool cm_candidates_replace_joiner(struct cm_core *core, const struct plan_row *row)
 {
     const struct cm_live *joiner = cm_live(core, row->joiner.node);
-    if (joiner == NULL || row->members_count >= row->replicas ||
-        cm_patience(core, row->chain).count > 0)
+    if (joiner == NULL || row->members_count >= row->replicas)
+        return false;
+    if (has_returner(core, row))
+        return true;
+    if (cm_patience(core, row->chain).count > 0)
         return false;
     if (!cm_patience_misses(core, row->chain, joiner))
         return cancels_substitute(core, row, joiner);
@@ -216,7 +238,7 @@ bool cm_candidates_replace_joiner(struct cm_core *core, const struct plan_row *r
     for (uint32_t i = 0; i < core->state->node_count; i++) {
         const struct cm_node *node = core->state->nodes[i];
         const struct cm_live *live = cm_live(core, node->id);
-        if (may_join(core, node, live, row) && !cm_row_has_node(row, node->id) &&
+        if (may_join(core, node, live, row, 0) && !cm_row_has_node(row, node->id) &&
             cm_topology_node(core, node).weight > 0 &&
             cm_space_spare_bytes(core, live, CM_SPACE_REPAIR_PERCENT) > bytes) {
             cm_space_assume_bytes(core, row->chain, bytes);
@@ -236,14 +258,41 @@ uint32_t cm_candidates(struct cm_core *core, const struct plan_row *row, uint32_
                : cm_candidates_among(core, row, waits ? &wait : NULL, ret_nodes, most);
 }
 
+/* The node has just started, and another one of its host, which may have the replica, has not
+ * reported yet. To a new leader, all nodes have just started. */
+static bool is_ahead_of_its_host(struct cm_core *core, const struct cm_node *node,
+                                 uint64_t arrival_us)
+{
+    if (core->now_us >= cm_live(core, node->id)->alive_since_us + arrival_us &&
+        core->now_us >= core->since_us + arrival_us)
+        return false;
+    for (uint32_t i = 0; i < core->state->node_count; i++) {
+        const struct cm_node *other = core->state->nodes[i];
+        const struct cm_live *live = cm_live(core, other->id);
+        if ((live == NULL || !live->was_alive || !live->is_reported) &&
+            slice_equal(cm_topology_host(core, other), cm_topology_host(core, node)))
+            return true;
+    }
+    return false;
+}
+
+/* The node has taken back no chain for as long as an absent node is waited for (D35). */
+static bool has_stalled(const struct cm_core *core, const struct cm_node *node,
+                        const struct cm_live *live, uint64_t arrival_us)
+{
+    uint64_t since_us =
+        live->alive_since_us > core->since_us ? live->alive_since_us : core->since_us;
+    if (live->rejoined_us > since_us)
+        since_us = live->rejoined_us;
+    return core->now_us >= since_us + arrival_us &&
+           core->now_us >= cm_awaited_until_us(core, node, since_us, false);
+}
+
 uint32_t cm_candidates_among(struct cm_core *core, const struct plan_row *row,
                              const struct cm_wait *only, uint32_t *ret_nodes, uint32_t most)
 {
     struct cm_state *state = core->state;
-    uint32_t tail_id = row->members[row->members_count - 1].node;
-    const struct cm_live *tail = cm_live(core, tail_id);
-    if (tail == NULL || tail->joins >= core->options.joins_per_node_max)
-        return 0;
+    uint64_t arrival_us = ARRIVAL_GRACES * core->options.restart_grace_us;
     struct pl_node members[BOUND_CHAIN_MEMBERS];
     uint32_t members_count = 0;
     for (uint32_t i = 0; i < row->members_count; i++) {
@@ -258,17 +307,26 @@ uint32_t cm_candidates_among(struct cm_core *core, const struct plan_row *row,
     for (uint32_t i = 0; i < state->node_count; i++) {
         const struct cm_node *node = state->nodes[i];
         const struct cm_live *live = cm_live(core, node->id);
+        bool is_intact = cm_rescue_is_intact(core, node->id, row->chain);
         if ((only != NULL && !cm_patience_is_for(only, node->id)) ||
-            !may_join(core, node, live, row))
+            !may_join(core, node, live, row, is_intact ? arrival_us : 0))
             continue;
         if (only == NULL && cm_candidates_is_too_small(core, row, node->id))
             continue;
+        bool is_busy = !have_room(core, row, node->id) || core->now_us < live->readmit_us ||
+                       (!is_intact && is_ahead_of_its_host(core, node, arrival_us));
+        bool is_complete = is_intact && !(is_busy && has_stalled(core, node, live, arrival_us));
+        struct origin position =
+            is_complete ? cm_rescue_position(core, node, row->chain) : (struct origin){0};
         candidates[candidates_count++] = (struct pl_candidate){
             .node = cm_topology_node(core, node),
             .load = live->load,
-            .has_data = reports_data(core, row->chain, node),
+            .has_data = cm_rescue_has_data(core, node->id, row->chain),
+            .is_complete = is_complete,
+            .epoch = position.epoch,
+            .lsn = position.lsn,
             .lacks_space = lacks_space(core, row->chain, live) || cm_space_is_full(core, node->id),
-            .is_busy = live->joins >= core->options.joins_per_node_max,
+            .is_busy = is_busy,
         };
     }
     uint32_t ranked =

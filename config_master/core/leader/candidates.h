@@ -27,8 +27,8 @@ bool cm_candidates_have_room(struct cm_core *core, const struct plan_row *row);
 /* Whether a move of the chain to that node may begin now; if so, it is counted. */
 bool cm_candidates_may_move(struct cm_core *core, const struct plan_row *row, uint32_t to,
                             uint32_t moves_max);
-/* Whether the chain's repair has to be cancelled for lack of space on its target: a substitute is
- * above its limit, or a former member is full and another node has space for the chain. */
+/* Whether the chain's repair has to be cancelled: a node has returned with its replica, a
+ * substitute is above its limit of space, or a former member is full and another node has space. */
 bool cm_candidates_replace_joiner(struct cm_core *core, const struct plan_row *row);
 
 #endif

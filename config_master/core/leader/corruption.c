@@ -64,20 +64,20 @@ static bool head_reports(const struct cm_core *core, uint32_t chain, uint32_t fl
 }
 
 /* A replica reads the chain's loss record only when it begins to serve. */
-static bool head_may_seek(const struct cm_core *core, uint32_t chain)
+static bool is_head_serving(const struct cm_core *core, uint32_t chain)
 {
     struct wire_member head = core->state->chains[chain].active.members[0];
     const struct cm_seen *seen = cm_seen_find(core, chain, head.node);
-    return seen == NULL || !cm_member_equal(seen->member, head) ||
-           (seen->flags & (WIRE_REPORT_SEEKS | WIRE_REPORT_HOLDS)) != 0;
+    return seen != NULL && cm_member_equal(seen->member, head) &&
+           (seen->flags & WIRE_REPORT_HOLDS) == 0;
 }
 
 bool cm_corruption_spares(const struct cm_core *core, uint32_t chain, uint32_t node)
 {
     if (core->state->features < FEATURES_LOSSES)
         return false;
-    if (cm_corruption_cancels_joiner(core, chain) ||
-        (cm_rescue_may_donate(core, node, chain) && head_may_seek(core, chain)))
+    if (!is_head_serving(core, chain) || cm_corruption_cancels_joiner(core, chain) ||
+        (head_reports(core, chain, WIRE_REPORT_SEEKS) && cm_rescue_may_donate(core, node, chain)))
         return true;
     uint32_t founded = core->state->chains_founded;
     if (founded == 0 || !cm_rescue_is_unsplit(core, node, chain))

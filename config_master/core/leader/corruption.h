@@ -13,7 +13,8 @@ bool cm_corruption_holds_split(const struct cm_core *core, uint32_t chain);
 bool cm_corruption_lacks_records(const struct cm_core *core, uint32_t chain,
                                  struct wire_member member);
 /* R144: the node must not join the chain, because a resync would overwrite a stale replica that may
- * have lost records. The head asks it first. No node joins while a loss waits to be declared. */
+ * have lost records. The head asks it first. No node joins before the head has said whether it
+ * lacks records, or while a loss waits to be declared. */
 bool cm_corruption_spares(const struct cm_core *core, uint32_t chain, uint32_t node);
 /* The head is about to declare a loss, which it cannot while a node joins. */
 bool cm_corruption_cancels_joiner(const struct cm_core *core, uint32_t chain);

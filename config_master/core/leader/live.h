@@ -10,6 +10,14 @@
 /* A node or link that has behaved for so many times its last delay begins anew. */
 enum { CM_EVIDENCE_AGE = 10 };
 
+/* Each kind has its own limit per node, so that long resyncs do not hold up short ones. */
+enum cm_resync_kind {
+    CM_RESYNC_RETURN, /* a repair to a node that has an intact stale replica */
+    CM_RESYNC_FULL,   /* any other repair */
+    CM_RESYNC_MOVE,   /* rebalancing (D31) */
+    CM_RESYNC_KINDS,
+};
+
 /* Another process that claims a node's id while the known one may live. */
 struct cm_pretender {
     uint64_t incarnation; /* 0: none */
@@ -131,10 +139,9 @@ struct cm_live {
     bool was_full;               /* when it was written down last */
     uint64_t registering;        /* proposal id of its registration, 0: none */
     uint64_t registering_incarnation;
-    uint64_t state_proposal; /* proposal id of a NODE_STATE, 0: none */
-    uint32_t joins;          /* copies with this node at either end (scratch of the planner) */
-    uint32_t moves;          /* the same for moves (D31) */
-    uint32_t load;           /* memberships (scratch of the planner) */
+    uint64_t state_proposal;           /* proposal id of a NODE_STATE, 0: none */
+    uint32_t resyncs[CM_RESYNC_KINDS]; /* with this node at either end (scratch of the planner) */
+    uint32_t load;                     /* memberships (scratch of the planner) */
     struct cm_pretender pretender;
     bool was_removed;          /* this master has seen a removal of this id; kept across terms */
     uint64_t return_challenge; /* a removed node registers again once it echoes this (R148) */

@@ -8,6 +8,7 @@
 #include "config_master/core/leader/effects.h"
 #include "config_master/core/leader/links.h"
 #include "config_master/core/leader/live.h"
+#include "config_master/core/leader/rescue.h"
 #include "config_master/core/leader/topology.h"
 #include "config_master/core/state/node_history.h"
 #include "config_master/core/state/retired_table.h"
@@ -278,10 +279,29 @@ static bool has_left_a_chain(const struct cm_node *node)
     return node->fence_version != 0;
 }
 
+static bool is_on_a_members_host(const struct cm_core *core, const struct plan_row *row,
+                                 const struct cm_node *node)
+{
+    for (uint32_t i = 0; i < row->members_count; i++) {
+        const struct cm_node *member = cm_state_node(core->state, row->members[i].node);
+        if (member != NULL &&
+            slice_equal(cm_topology_host(core, member), cm_topology_host(core, node)))
+            return true;
+    }
+    return false;
+}
+
 /* Who left before this master started: some node that is away and could have been the one.
- * A node that registered later, perhaps after it was removed, cannot. */
+ * A node that registered later, perhaps after it was removed, cannot. Nobody is waited for on a
+ * guess while a live node of another host has the replica. */
 static const struct cm_node *guess_absent(const struct cm_core *core, const struct plan_row *row)
 {
+    for (uint32_t i = 0; i < core->state->node_count; i++) {
+        const struct cm_node *node = core->state->nodes[i];
+        if (cm_is_alive(core, node->id) && cm_rescue_is_intact(core, node->id, row->chain) &&
+            !node->is_draining && !is_on_a_members_host(core, row, node))
+            return NULL;
+    }
     for (uint32_t i = 0; i < core->state->node_count; i++) {
         const struct cm_node *node = core->state->nodes[i];
         if (!cm_is_alive(core, node->id) && !cm_row_has_node(row, node->id) && node->weight > 0 &&
@@ -327,18 +347,6 @@ static bool is_cut_off(const struct cm_core *core, const struct plan_row *row, u
     uint32_t tail = row->members[row->members_count - 1].node;
     return cm_is_alive(core, node) &&
            (cm_link_is_cut(core, tail, node) || cm_link_is_remembered(core, tail, node));
-}
-
-static bool is_on_a_members_host(const struct cm_core *core, const struct plan_row *row,
-                                 const struct cm_node *node)
-{
-    for (uint32_t i = 0; i < row->members_count; i++) {
-        const struct cm_node *member = cm_state_node(core->state, row->members[i].node);
-        if (member != NULL &&
-            slice_equal(cm_topology_host(core, member), cm_topology_host(core, node)))
-            return true;
-    }
-    return false;
 }
 
 /* With `on_other_hosts`, only those that would add a host to the chain. */

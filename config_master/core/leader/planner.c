@@ -196,7 +196,8 @@ static bool awaits_word(const struct plan_input *input)
 /* What a candidate waits for (re-admission, a remembered link) has no event. */
 static void plan_short_again(struct cm_core *core, uint32_t number)
 {
-    if (cm_chain_is_short(&core->state->chains[number]))
+    const struct plan_row *row = &core->state->chains[number].active;
+    if (row->members_count < row->replicas)
         cm_replan_at(core, cm_patience_again_us(core, number));
 }
 

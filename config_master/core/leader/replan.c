@@ -64,9 +64,10 @@ void cm_replan_tick(struct cm_core *core)
         return;
     core->plan_wake_us = UINT64_MAX;
     for (uint32_t i = 0; i < core->book_count; i++) {
-        if (core->state->chains[i].has_decided || core->books[i].gather_since_us != 0 ||
+        const struct cm_chain *chain = &core->state->chains[i];
+        if (chain->has_decided || core->books[i].gather_since_us != 0 ||
             core->books[i].was_refused || core->books[i].spares_silent ||
-            cm_chain_is_short(&core->state->chains[i]))
+            chain->active.members_count < chain->active.replicas)
             cm_replan_chain(core, i);
         core->books[i].was_refused = core->books[i].spares_silent = false;
     }

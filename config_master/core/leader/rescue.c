@@ -12,6 +12,7 @@ struct stale_copy {
     uint64_t incarnation;    /* that reported it */
     struct origin position;  /* none unless the copy is complete and intact */
     uint64_t given_up_epoch; /* in which the node was permitted to delete it; 0: never */
+    bool is_intact;
     bool is_blocked;
     bool is_on_disk;
     bool is_unsplit;
@@ -38,6 +39,8 @@ static bool note_report(struct cm_core *core, const struct wire_heartbeat *beat,
     struct stale_copy *copy = map_remove(&core->stale_copies, key);
     bool is_newly_spare = copy != NULL && copy->spare_epoch < spare_epoch;
     bool was_blocked = copy != NULL && copy->is_blocked;
+    bool has_returned =
+        is_intact && (copy == NULL || !copy->is_intact || copy->incarnation != beat->incarnation);
     /* A report from that epoch may have been sent before the permission arrived. */
     bool is_given_up = copy != NULL && copy->incarnation == beat->incarnation &&
                        copy->given_up_epoch != 0 && report->epoch <= copy->given_up_epoch;
@@ -45,7 +48,7 @@ static bool note_report(struct cm_core *core, const struct wire_heartbeat *beat,
     mem_free(copy);
     if (report->chain >= core->state->chain_count)
         return false;
-    if (is_blocked != was_blocked || is_newly_spare)
+    if (is_blocked != was_blocked || is_newly_spare || has_returned)
         cm_replan_chain(core, report->chain);
     if (!is_intact && !is_blocked && !is_given_up && !is_on_disk)
         return was_blocked;
@@ -53,6 +56,7 @@ static bool note_report(struct cm_core *core, const struct wire_heartbeat *beat,
     *copy = (struct stale_copy){.incarnation = beat->incarnation,
                                 .position = is_intact ? report->applied : (struct origin){0},
                                 .given_up_epoch = given_up_epoch,
+                                .is_intact = is_intact,
                                 .is_blocked = is_blocked,
                                 .is_on_disk = is_on_disk,
                                 .is_unsplit = (report->flags & WIRE_REPORT_UNSPLIT) != 0,
@@ -125,6 +129,17 @@ static const struct stale_copy *copy_on(const struct cm_core *core, uint32_t nod
                    copy->is_on_disk && copy->given_up_epoch == 0
                ? copy
                : NULL;
+}
+
+bool cm_rescue_has_data(const struct cm_core *core, uint32_t node, uint32_t chain)
+{
+    return copy_on(core, node, chain) != NULL;
+}
+
+bool cm_rescue_is_intact(const struct cm_core *core, uint32_t node, uint32_t chain)
+{
+    const struct stale_copy *copy = copy_on(core, node, chain);
+    return copy != NULL && copy->is_intact;
 }
 
 bool cm_rescue_may_donate(const struct cm_core *core, uint32_t node, uint32_t chain)

@@ -20,6 +20,10 @@ struct origin cm_rescue_position(const struct cm_core *core, const struct cm_nod
                                  uint32_t chain);
 /* The node cannot join the chain: corruption or a full disk stops the work on its stale copy. */
 bool cm_rescue_blocks(const struct cm_core *core, uint32_t node, uint32_t chain);
+/* The node has a stale copy of the chain, or a part of one, that it has not been told to delete. */
+bool cm_rescue_has_data(const struct cm_core *core, uint32_t node, uint32_t chain);
+/* That copy is complete, and not known to be corrupt. */
+bool cm_rescue_is_intact(const struct cm_core *core, uint32_t node, uint32_t chain);
 /* The node has a stale copy of the chain that its head has not called spare (R144). */
 bool cm_rescue_may_donate(const struct cm_core *core, uint32_t node, uint32_t chain);
 /* The node's stale copy of the chain also has keys of chains that were split off it. */

@@ -1,2 +1,3 @@
 catena_unit_test(cm_retired LIBS catena_test_master)
 catena_unit_test(cm_removal LIBS catena_test_master)
+catena_unit_test(cm_returns LIBS catena_test_master)
