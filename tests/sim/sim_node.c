@@ -12,6 +12,7 @@
 #include "chainnode/core/integrity/verify.h"
 #include "chainnode/core/read/chunk_answer.h"
 #include "chainnode/core/read/fragment_answer.h"
+#include "tests/sim/check/check_joiners.h"
 #include "tests/sim/check/check_torn.h"
 #include "tests/sim/coding/coding.h"
 #include "tests/sim/deletion/losses.h"
@@ -19,7 +20,6 @@
 #include "tests/sim/fault/fault_reads.h"
 #include "tests/sim/fault/faults.h"
 #include "tests/sim/hosts.h"
-#include "tests/sim/ledger.h"
 #include "tests/sim/network.h"
 #include "tests/sim/sim.h"
 #include "tests/sim/workers.h"
@@ -411,7 +411,7 @@ static void node_start(struct sim_process *process)
         .has_met_corruption = node->has_met_corruption,
         .trace = process->trace,
         .alarm = {.emit = torn_note_alarm},
-        .on_resync = {.call = ledger_resync, .context = world},
+        .on_resync = {.call = joiners_note_resync, .context = process},
     };
     node->has_met_corruption = false;
     node->kv = fault_reader_init(&node->reader, process, disk_store(node->disk));

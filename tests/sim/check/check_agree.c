@@ -12,6 +12,7 @@
 #include "config_master/core/state/cm_state.h"
 #include "config_master/core/state/rollback.h"
 #include "config_master/server/server.h"
+#include "tests/sim/check/check_joiners.h"
 #include "tests/sim/check/restarts.h"
 #include "tests/sim/deletion/orders.h"
 #include "tests/sim/event/events.h"
@@ -40,6 +41,7 @@ struct agreement {
 void agreement_init(struct world *world)
 {
     world->agreement = mem_calloc(1, sizeof *world->agreement);
+    joiners_init();
     for (uint32_t c = 0; c < SIM_CHAINS_MAX; c++)
         map_init(&world->agreement->histories[c]);
 }
@@ -194,6 +196,7 @@ void agreement_master(struct sim_process *process)
     orders_observe_master(server);
     note_restarts(world->agreement, state);
     note_policies(world->agreement, state);
+    joiners_observe(process);
     if (raft_role(server_raft(server)) != RAFT_LEADER ||
         raft_lease_until_us(server_raft(server)) <= process_clock(process))
         return;
