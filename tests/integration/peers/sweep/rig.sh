@@ -21,27 +21,36 @@ run_cells() {
     list_cells | grep -E -- "$only" | while read -r name; do echo "$(md5sum <<<"$seed $name") $name"; done |
         sort | awk -v n="$sample" 'n == 0 || NR <= n { print $NF }' >"$logs/cells"
     [ -s "$logs/cells" ] || { echo "no cell matches $only" >&2 && rm -r "$logs" && exit 2; }
+    if declare -F share_setup >/dev/null; then share_setup; else cat; fi <"$logs/cells" >"$logs/runs"
     while read -r name; do
         [ "$(jobs -pr | wc -l)" -lt "$jobs" ] || wait -n
         run_cell "$bin" "$name" "$logs/${name//\//_}.log" | tee -a "$logs/results" &
-    done <"$logs/cells"
+    done <"$logs/runs"
     wait
     echo "$(wc -l <"$logs/cells") of $(list_cells | wc -l) cells, seed $seed"
-    sed -E 's,/[^ ]*,,' "$logs/results" | sort | uniq -c
+    sed -E 's,/[^ ]*,,; s/ [0-9]+ ms$//' "$logs/results" | sort | uniq -c
+    sed -nE 's/.* ([0-9]+) ms$/\1/p' "$logs/results" | sort -n | awk '{ ms[NR] = $1 }
+        END { if (NR) print "first put after", ms[int((NR + 1) / 2)], "ms (median),", ms[NR], "ms (slowest)" }'
     ! grep -q ' skipped$' "$logs/results" || status=77
     ! grep -q ' FAILED$' "$logs/results" || status=1
     if [ "$status" = 1 ]; then echo "the logs of the failed cells are in $logs"; else rm -r "$logs"; fi
     exit "$status"
 }
 
-# run_cell BIN NAME LOG
+# run_cell BIN NAME LOG: a NAME such as x/a,b stands for the cells x/a and x/b, which run in one process.
 run_cell() {
-    timeout 600 "$0" "$1" --cell "$2" >"$3" 2>&1 </dev/null
-    case $? in
-    0) echo "$2 $(sed -n 's/^outcome: //p' "$3" | tail -n 1)" && rm "$3" ;;
-    77) echo "$2 skipped" ;;
-    *) echo "$2 FAILED" ;;
-    esac
+    local status name words ends=${2##*/}
+    timeout 1200 "$0" "$1" --cell "$2" >"$3" 2>&1 </dev/null
+    status=$?
+    for name in ${ends//,/ }; do
+        name=${2%/*}/$name
+        words=$(sed -n "s,^outcome of $name: ,,p" "$3")
+        # A process that fails although all its cells have an outcome has failed after them.
+        [ "$status" = 0 ] || [ "$(grep -c '^outcome of ' "$3")" -lt "$(wc -w <<<"${ends//,/ }")" ] || words=
+        [ "$status" != 77 ] || words=skipped
+        echo "$name ${words:-FAILED}"
+    done
+    [ "$status" != 0 ] || rm "$3"
 }
 
 [ "${2:-}" = --cell ] || run_cells "$@"
@@ -66,7 +75,7 @@ form_cluster() {
 }
 
 # The cell's word in the table.
-outcome() { echo "outcome: $*"; }
+outcome() { echo "outcome of $cell: $*"; }
 
 # serves HOST...: each reads every object and accepts new ones, without an operator.
 serves() {

@@ -14,17 +14,29 @@ list_cells() {
     for order in "${orders[@]}"; do echo "clean-hung-killed/$order/${order:0:2}"; done
     for back in ab ac bc; do echo {together/abc,pair/abc,pair/bca,pair/cab}/"$back"; done | tr ' ' '\n'
     for back in bcde acde abde abce abcd; do echo {together/abcde,five/abcde,five/daebc}/"$back"; done | tr ' ' '\n'
+    for manner in clean-killed killed-clean killed-killed; do
+        for order in "${orders[@]}" abcde adbce dabce deabc; do echo "$manner-up/$order/"{"${order:0:1}","${order:1:1}"}; done
+    done | tr ' ' '\n'
+}
+
+# When all hosts have stopped, their disks are all that is left. So cells that stop alike start from copies of them.
+share_setup() {
+    awk -F/ '$1 ~ /-up$/ { print; next }
+        { stop = $1 "/" $2; backs[stop] = backs[stop] (backs[stop] == "" ? "/" : ",") $3 }
+        END { for (stop in backs) print stop backs[stop] }'
 }
 
 # shellcheck source=tests/integration/peers/sweep/rig.sh
 . "$(dirname "$0")/rig.sh"
 
 letters() { fold -w 1 <<<"$1" | xargs; }
-IFS=/ read -r manner order back <<<"$cell"
+IFS=/ read -r manner order backs <<<"$cell"
 read -ra stopping <<<"$(letters "$order")"
-read -ra returning <<<"$(letters "$back")"
 read -ra hosts <<<"$(fold -w 1 <<<"$order" | sort | xargs)"
 IFS=- read -ra manners <<<"$manner"
+last=${stopping[-1]}
+staying=()
+if [[ $manner = *-up ]]; then staying=("${stopping[@]:2}") stopping=("${stopping[@]:0:2}"); fi
 
 # Its nodes stop answering while its master still votes, and the last host alone acknowledges writes.
 hang() {
@@ -45,9 +57,17 @@ shut_down_together() {
     for host in "$@"; do wait "${pid_of[$host]}" || complain "$host ended with status $?"; done
 }
 
-# The last host serves between the stops for as long as it has a quorum, so the earlier ones become outdated.
+# Every chain gets so much data that its full resync takes about half a minute.
+make_full_resyncs_slow() {
+    head -c 4M /dev/urandom >"$work/large"
+    s3 -T "$work/large" "http://$last:8333/data/large-[1-45]" || die "a PUT failed"
+    at "$last" admin set repair-rate 1MiB >/dev/null || die "cannot set the repair rate"
+}
+
+# The last host serves between the stops for as long as it has a quorum, so the earlier ones become outdated. If hosts
+# stay up, the chains that the second stop leaves with one replica are still being copied when a host returns.
 stop_in_turn() {
-    local i host last=${stopping[-1]} masters=3
+    local i host masters=3
     for i in "${!stopping[@]}"; do
         host=${stopping[i]}
         case ${manners[i]:-clean} in
@@ -56,38 +76,122 @@ stop_in_turn() {
         *) shut_down "$host" ;;
         esac
         ! compgen -G "$work/$host/*/master" >/dev/null || masters=$((masters - 1))
-        [ "$masters" -lt 2 ] || serves "$last"
+        [ "$masters" -ge 2 ] || continue
+        if [ "$i" = 1 ] && [ "${#staying[@]}" != 0 ]; then
+            await "$last" '[.chains[].members[].node / 100 | floor] | unique | length <= 3'
+        else
+            serves "$last"
+        fi
     done
 }
 
+has_started_more() { [ "$(grep -c "event=process_started.*node" "$work/$1.log")" -gt "$2" ]; }
+
+# A host is back once it has started a node's process.
+bring_back() {
+    local starts
+    starts=$(grep -c "event=process_started.*node" "$work/$1.log")
+    boot "$1"
+    until_true 60 "$1 starts a node" has_started_more "$1" "$starts"
+    back_us=${EPOCHREALTIME/./}
+}
+
+# Writes "CHAIN REASON" to $work/full for each full resync since the last call.
+take_full_resyncs() {
+    local host
+    for host in "${hosts[@]}"; do
+        sed -nE "1,${seen_lines[$host]:-1}d; s/.*event=resync_started.* chain=([0-9]+) .*kind=full reason=(\w+).*/\1 \2/p" \
+            "$work/$host.log"
+        seen_lines[$host]=$(wc -l <"$work/$host.log")
+    done >"$work/full"
+}
+
+# The sweep's promise for hosts that have a quorum and current data. It counts from when the last is back.
+serves_at_once() {
+    until_true 90 "$1 accepts writes" write_batch "$1" --max-time 10
+    ms=$(((${EPOCHREALTIME/./} - back_us) / 1000))
+    [ "$ms" -le 10000 ] || complain "the first put took $ms ms"
+    serves "$@"
+}
+
+# Only a chain that was down to one replica while the hosts stopped has been copied. The new replica's key log begins
+# with that copy (R65), so it may have to compare its records with those of a host that left earlier.
+copied_nothing() {
+    local chain reason
+    take_full_resyncs
+    while read -r chain reason; do
+        { [ "$reason" = not_in_log ] && grep -q "^$chain " "$work/copied"; } || complain "a full resync of chain $chain: $reason"
+    done <"$work/full"
+}
+
+# judge_return HOST_LETTERS
+judge_return() {
+    local i returning running absent words=serves ms=''
+    read -ra returning <<<"$(letters "$1")"
+    absent=$(tr -d "$1${staying[*]}" <<<"$order")
+    running=("${returning[@]}" "${staying[@]}")
+    take_full_resyncs
+    cp "$work/full" "$work/copied"
+    [[ $manner = *hung* || ${#hosts[@]} = 5 || ! -s $work/full ]] || complain "full resyncs during the stops: $(<"$work/full")"
+    for i in "${!returning[@]}"; do
+        bring_back "${returning[i]}"
+        # The third host finds a cluster that has gone on without it.
+        [ "$i" != 1 ] || [ "${#1}" != 3 ] || serves_at_once "${returning[i]}"
+    done
+    if [ "${#running[@]}" = 1 ]; then
+        names_cause "$1" "quorum|no leader" "\b${absent:0:1}:7000" "\b${absent:1:1}:7000"
+        words="names the hosts to start"
+    elif [[ $manner = *hung* ]]; then
+        names_cause "${returning[0]}" "chain.*down" "host $absent\b"
+        bring_back "$absent"
+        serves_at_once "${hosts[@]}"
+        words="names the host to start"
+    elif [ -z "$absent" ]; then
+        serves "${running[@]}"
+        settled a 6
+    else
+        serves_at_once "${running[@]}"
+        names_cause "${returning[0]}" "host $absent\b|\b$absent:7000"
+    fi
+    copied_nothing
+    wrote_only_to_disks
+    [ "$failures" != 0 ] || cell=$manner/$order/$1 outcome "$words${ms:+ $ms ms}"
+}
+
+# The cell runs in a subshell, which takes its hosts with it and leaves the disks as it found them.
+judge_return_on_copies() (
+    local host disk returned=$1
+    pid_of=()
+    # shellcheck disable=SC2317 # a trap
+    restore() {
+        power_off "${!pid_of[@]}"
+        for disk in "$work"/[a-e]/?; do erase "$disk" && cp -a "$work/stopped/${disk#"$work"/}/." "$disk"; done
+        for host in "${hosts[@]}"; do mv "$work/$host.log" "$work/$host.$returned.log" && cp "$work/stopped/$host.log" "$work"; done
+        cp "$work/stopped/batches" "$work"
+    }
+    trap restore EXIT
+    say "$1 returns"
+    judge_return "$1"
+    exit "$failures"
+)
+
+declare -A seen_lines
 form_cluster "${hosts[@]}"
+[ "${#staying[@]}" -lt 3 ] || make_full_resyncs_slow
+take_full_resyncs
 case $manner in
 together) shut_down_together "${stopping[@]}" ;;
 pair) shut_down_together "${stopping[@]:0:2}" && shut_down "${stopping[2]}" ;;
 *) stop_in_turn ;;
 esac
+[ "$failures" = 0 ] || die "the hosts did not stop as they should"
 
-absent=$(tr -d "$back" <<<"$order")
-for i in "${!returning[@]}"; do
-    host=${returning[i]}
-    : >"$work/$host.log"
-    boot "$host"
-    logs "$host" "event=process_started.*node"
-    # The third host finds a cluster that has gone on without it.
-    [ "$i" != 1 ] || [ "${#back}" != 3 ] || serves "$host"
-done
-
-if [ "${#back}" = 1 ]; then
-    names_cause "$back" "quorum|no leader" "\b${absent:0:1}:7000" "\b${absent:1:1}:7000"
-    outcome "names the hosts to start"
-elif [[ $manner = *hung* ]]; then
-    names_cause "${returning[0]}" "chain.*down" "host $absent\b"
-    boot "$absent"
-    serves "${hosts[@]}"
-    outcome "names the host to start"
+if [[ $backs != *,* ]]; then
+    judge_return "$backs"
 else
-    serves "${returning[@]}"
-    if [ -z "$absent" ]; then settled a 6; else names_cause "${returning[0]}" "host $absent\b|\b$absent:7000"; fi
-    outcome serves
+    mkdir "$work/stopped"
+    cp -a "$work"/[a-e] "$work"/[a-e].log "$work/batches" "$work/stopped" || die "cannot copy the disks"
+    failed=
+    for back in ${backs//,/ }; do judge_return_on_copies "$back" || failed+=" $back"; done
+    [ -z "$failed" ] || complain "the returns of$failed"
 fi
-wrote_only_to_disks
