@@ -25,11 +25,14 @@ struct repair {
     uint64_t term;
     uint64_t proposal;
     uint64_t looked_us;
-    struct origin at_choice[SIM_NODES_MAX + 1]; /* usable replicas when the change was proposed */
-    uint64_t usable_us[SIM_NODES_MAX + 1]; /* since when the node has had one; 0: it has none */
+    /* Each node's stale replica when the latest change was proposed, and whether it could catch up.
+     */
+    struct origin at_choice[SIM_NODES_MAX + 1];
+    bool was_usable[SIM_NODES_MAX + 1];
+    uint64_t usable_us[SIM_NODES_MAX + 1]; /* since when the node could catch up; 0: it cannot */
     struct wire_member joiner;
     bool is_full;         /* the joiner's resync is no catch-up */
-    bool is_from_scratch; /* the joiner had no replica that could catch up */
+    bool is_from_scratch; /* the joiner had no complete replica */
     uint32_t passed_over; /* a node that should have been the joiner; 0: none */
     uint64_t joined_us;
 };
@@ -50,25 +53,24 @@ void joiners_note_resync(void *context, uint32_t chain, uint32_t source,
         repairs[chain].is_full = true;
 }
 
-/* The position of the node's replica if it would ask for a catch-up, and the masters have
- * acknowledged its report; otherwise none. */
-static struct origin replica_on(struct world *world, const struct cm_node *node, uint32_t number)
+/* The position of the node's complete stale replica; none if it has no such replica. It can catch
+ * up if the node would ask for that, and the masters have acknowledged its report. */
+static struct origin replica_on(struct world *world, const struct cm_node *node, uint32_t number,
+                                bool *ret_can_catch_up)
 {
     const struct sim_process *process = process_find(world, SIM_NODE, node->id);
-    if (!process->is_up || sim_node_core(process) == NULL ||
-        process->hello.incarnation != node->incarnation)
-        return (struct origin){0};
-    const struct cn_core *core = sim_node_core(process);
-    const struct cn_chain *chain = cn_chain_get(core, number);
+    const struct cn_core *core = process->is_up ? sim_node_core(process) : NULL;
+    const struct cn_chain *chain = core == NULL ? NULL : cn_chain_get(core, number);
     if (chain == NULL || !cn_chain_has_report(chain) ||
-        chain->report_version != chain->report_acked ||
-        cn_catch_up_judge(core, chain) != WIRE_RESYNC_RETURNED)
+        process->hello.incarnation != node->incarnation)
         return (struct origin){0};
     struct wire_chain_report report;
     cn_chain_report(core, chain, &report);
-    bool is_usable =
-        (report.flags & (WIRE_REPORT_HOLDS | WIRE_REPORT_BLOCKED)) == WIRE_REPORT_HOLDS;
-    return is_usable ? report.applied : (struct origin){0};
+    if ((report.flags & (WIRE_REPORT_HOLDS | WIRE_REPORT_BLOCKED)) != WIRE_REPORT_HOLDS)
+        return (struct origin){0};
+    *ret_can_catch_up = chain->report_version == chain->report_acked &&
+                        cn_catch_up_judge(core, chain) == WIRE_RESYNC_RETURNED;
+    return report.applied;
 }
 
 static bool shares_a_host(struct cm_core *core, const struct plan_row *row,
@@ -111,12 +113,15 @@ static void look(struct world *world, struct cm_core *core, const struct plan_ro
         const struct cm_live *live = cm_live(core, id);
         bool is_live = node != NULL && live != NULL && live->was_alive && live->is_reported &&
                        live->incarnation == node->incarnation;
-        struct origin position = is_live && !is_excused(core, row, node, live)
-                                     ? replica_on(world, node, row->chain)
-                                     : (struct origin){0};
-        if (is_choice)
+        bool is_usable = false;
+        struct origin position =
+            is_live ? replica_on(world, node, row->chain, &is_usable) : (struct origin){0};
+        is_usable = is_usable && position.lsn != 0 && !is_excused(core, row, node, live);
+        if (is_choice) {
             repair->at_choice[id] = position;
-        if (position.lsn == 0)
+            repair->was_usable[id] = is_usable;
+        }
+        if (!is_usable)
             repair->usable_us[id] = 0;
         else if (repair->usable_us[id] == 0)
             repair->usable_us[id] = world->now_us;
@@ -141,7 +146,8 @@ static void note_joiner(struct world *world, const struct plan_row *row)
     repair->passed_over = 0;
     repair->is_from_scratch = repair->at_choice[row->joiner.node].lsn == 0;
     for (uint32_t id = 1; id <= SIM_NODES_MAX && row->joiner.node != 0; id++)
-        if (origin_compare(repair->at_choice[id], repair->at_choice[row->joiner.node]) > 0)
+        if (repair->was_usable[id] &&
+            origin_compare(repair->at_choice[id], repair->at_choice[row->joiner.node]) > 0)
             repair->passed_over = id;
 }
 
