@@ -240,11 +240,11 @@ static void drop(struct cn_core *core, struct kv_batch *batch, struct cn_slot *s
         struct cn_fragment_name name = cn_fragment_name_of(scan.key);
         slot->dropped = cn_fragment_key(CN_FRAGMENTS, &name, CN_SCOPE_STRIPE);
     }
-    bool has_failed = kv_scan_end(&scan) != ERR_OK;
+    kv_scan_abandon(&scan);
     if (deleted > 0)
         return;
-    if (has_failed || slot->sum.count > 0)
-        delete_range(batch, CN_FRAGMENTS, &slot->name, CN_SCOPE_SLOT);
+    /* R44: this scan, and the one that made the sum, may have ended early. */
+    delete_range(batch, CN_FRAGMENTS, &slot->name, CN_SCOPE_SLOT);
     delete_range(batch, CN_UNCONFIRMED, &slot->name, CN_SCOPE_SLOT);
     delete_range(batch, CN_WANTED, &slot->name, CN_SCOPE_SLOT);
     delete_range(batch, CN_SLOT_SUMS, &slot->name, CN_SCOPE_SLOT);

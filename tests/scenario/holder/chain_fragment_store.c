@@ -399,6 +399,27 @@ START_TEST(a_scrub_corrects_the_count_of_a_former_holder)
 }
 END_TEST
 
+START_TEST(a_slot_is_deleted_whole_although_its_scans_end_early)
+{
+    group_begin(GROUP_STRIPES);
+    struct kv_memory *store = group.world->nodes[1].store;
+    const struct cn_fragment_name name = {group.stripes[GROUP_STRIPES / 2]->stub.stripe, 0};
+    struct cn_fragment_key key = cn_fragment_key(CN_FRAGMENTS, &name, CN_SCOPE_STRIPE);
+    group.world->are_orders_off = true;
+    group_assign(0, GROUP_SPARE);
+    group_wait(3);
+    group_complete(0);
+    kv_memory_cut(store, CN_FAMILY_CHUNKS, cn_fragment_key_slice(&key), ERR_OK);
+    tell(1, (struct cn_event){.kind = CN_EVENT_FRAGMENTS_SCRUBBED});
+    group_wait(2);
+    ck_assert_uint_lt(group_counts(1).stored, GROUP_STRIPES);
+    group.world->are_orders_off = false;
+    group_wait(2);
+    ck_assert_uint_eq(kv_memory_count(store, CN_FAMILY_CHUNKS), 0);
+    group_end();
+}
+END_TEST
+
 START_TEST(a_former_holder_whose_keys_cannot_be_read_keeps_its_count)
 {
     group_begin(GROUP_STRIPES);
@@ -569,6 +590,7 @@ START_TEST(a_past_loss_does_not_make_the_next_corrupt_fragment_lost)
 END_TEST
 
 SUITE_MAIN("chain_fragment_store", an_acknowledged_fragment_survives_a_power_loss,
+           a_slot_is_deleted_whole_although_its_scans_end_early,
            puts_need_the_current_epoch_of_a_complete_group,
            an_old_map_does_not_reopen_its_epoch_after_a_restart,
            the_fragment_of_another_slot_is_refused, a_full_holder_refuses_puts_and_takes_deletions,
