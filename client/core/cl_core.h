@@ -63,6 +63,8 @@ struct cl_options {
     uint32_t reads_lead; /* reads that a tail has more than others before these get some; 0 = 512 */
     bool knows_sealed;   /* objects that are stored encrypted are read too (base/sealed.h) */
     uint32_t watch_ms;   /* a long poll is answered after this long at the latest; 0 = 10 s */
+    uint64_t fail_fast_us; /* how long a chain that is down is waited for (outcome/outage.h); 0 =
+                              for ever */
     struct trace trace;
 };
 

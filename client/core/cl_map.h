@@ -19,10 +19,11 @@ struct cl_row {
     struct wire_member members[BOUND_CHAIN_MEMBERS]; /* head first, tail last */
     struct wire_member joiner;                       /* node 0 = none */
     bool frozen;
-    bool any_replica;  /* members above the tail read too (R17) */
-    uint32_t reader;   /* which of these has this client's reads now; 0 = the tail */
-    uint32_t splits;   /* how often its range was halved (R50) */
-    uint64_t asked_us; /* nodes were, for a newer one (R52) */
+    bool any_replica;       /* members above the tail read too (R17) */
+    uint32_t reader;        /* which of these has this client's reads now; 0 = the tail */
+    uint32_t splits;        /* how often its range was halved (R50) */
+    uint64_t asked_us;      /* nodes were, for a newer one (R52) */
+    uint64_t down_since_us; /* no member has been alive since then (outcome/outage.h); else 0 */
 };
 
 struct cl_node {

@@ -113,6 +113,9 @@ struct catena_options {
     /* For gateways. Where this process runs on a node's host and as its user, it reads large values
      * from that node's files while the kernel has them in memory, instead of having them sent. */
     bool reads_directly;
+    /* For gateways. Once a chain has had no live replica for this long, new operations on its keys,
+     * and listings, fail at once with CATENA_UNREACHABLE. 0: each waits until its deadline. */
+    uint64_t fail_fast_ms;
 };
 
 #define CATENA_OPTIONS_INIT                                                                        \

@@ -119,6 +119,7 @@ static enum catena_status configure(struct catena_client *client,
         options->requests_max == 0 ? DEFAULT_REQUESTS_MAX : options->requests_max;
     client->memory.limit = options->memory_bytes == 0 ? UINT64_MAX : options->memory_bytes;
     client->knows_encrypted = options->knows_encrypted;
+    client->fail_fast_ms = options->fail_fast_ms;
     client->host_user = options->reads_directly ? host_user_id() : 0;
     client->round_ended = options->round_ended;
     client->round_context = options->round_context;

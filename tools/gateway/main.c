@@ -137,6 +137,7 @@ static bool open_cluster(struct daemon *daemon, struct text *error)
     client.masters = options->masters[0] == '\0' ? NULL : options->masters;
     client.certificate = options->identity[0] == '\0' ? NULL : options->identity;
     client.timeout_ms = (uint32_t)(options->timeout_us / 1000);
+    client.fail_fast_ms = client.timeout_ms;
     client.window_bytes = (uint32_t)options->window;
     client.requests_max = options->requests + 2 * options->workers; /* copies use two */
     client.memory_bytes = options->memory / 2;

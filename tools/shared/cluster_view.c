@@ -103,7 +103,9 @@ struct view_health view_health(const struct catena_cluster *cluster)
         health.chains_joining += view_has_joiner(chain);
         /* For a moment: it is no trouble. */
         bool is_split = cluster->split.wanted != 0 && cluster->split.chain == chain->chain;
-        health.chains_frozen += chain->is_frozen && !is_split;
+        /* One that could not resume after a planned stop is simply down. */
+        bool is_left = cluster->stop == CATENA_STOP_NONE && !view_chain_lives(cluster, chain);
+        health.chains_frozen += chain->is_frozen && !is_split && !is_left;
     }
     for (size_t i = 0; i < cluster->node_count; i++)
         health.nodes_not_alive += !view_node_is_confirmed(&cluster->nodes[i]);

@@ -14,6 +14,7 @@
 #include "client/core/outcome/chunk_search.h"
 #include "client/core/outcome/finish.h"
 #include "client/core/outcome/group_outcome.h"
+#include "client/core/outcome/outage.h"
 #include "client/core/routing/ask.h"
 #include "client/core/routing/bucket.h"
 #include "client/core/routing/holder.h"
@@ -152,7 +153,7 @@ static void advance_keyed(struct cl_core *core, struct op *op)
         wait_for_map(core, op);
         return;
     }
-    if (op->in.is_probe && !reaches_head(core, op, row))
+    if (outage_ends_op(core, op, op->chain) || (op->in.is_probe && !reaches_head(core, op, row)))
         return;
     if (op->upload != NULL && !is_in_order(core, op, row))
         return;

@@ -3,6 +3,7 @@
 #include "base/planted.h"
 #include "client/core/events/connection.h"
 #include "client/core/events/reroute.h"
+#include "client/core/outcome/outage.h"
 #include "client/core/routing/bucket.h"
 #include "client/core/routing/watch.h"
 #include "client/core/send/split.h"
@@ -37,6 +38,7 @@ static bool install_row(struct cl_core *core, const struct wire_row *wire)
     row->frozen = wire->frozen;
     row->any_replica = wire->any_replica;
     row->reader = 0;
+    row->down_since_us = 0;
     row->splits = wire->splits;
     if (row->seen_epoch < row->epoch)
         row->seen_epoch = row->epoch;
@@ -215,6 +217,7 @@ static void install_pages(struct cl_core *core)
           (unsigned long long)last->version, core->map.chain_count,
           (unsigned long long)core->map.nodes.count);
     map_drop_pages(core);
+    outage_follow_map(core);
     connection_follow_addresses(core);
     reroute_all(core);
 }

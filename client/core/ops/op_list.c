@@ -5,6 +5,7 @@
 #include "client/core/ops/list_page.h"
 #include "client/core/outcome/bucket_delete.h"
 #include "client/core/outcome/finish.h"
+#include "client/core/outcome/outage.h"
 #include "client/core/outcome/retry.h"
 #include "client/core/routing/bucket.h"
 #include "client/core/send/request.h"
@@ -145,6 +146,9 @@ void list_advance(struct cl_core *core, struct op *op)
 {
     if (op->bucket_id == 0 || (op->in.kind == CL_OP_LIST && op->scan == NULL))
         if (!bucket_resolve(core, op))
+            return;
+    for (uint32_t i = 0; op->in.kind == CL_OP_LIST && i < core->map.chain_count; i++)
+        if (outage_ends_op(core, op, i))
             return;
     if (op->scan == NULL)
         scan_start(core, op);

@@ -70,6 +70,22 @@ static bool is_at_mark(const struct cm_core *core, uint32_t number, struct wire_
            (chain->mark == 0 || seen->digest == chain->mark_digest);
 }
 
+static bool has_live_member(const struct cm_core *core, const struct plan_row *row)
+{
+    for (uint32_t i = 0; i < row->members_count; i++)
+        if (cm_member_is_alive(core, row->members[i]))
+            return true;
+    return false;
+}
+
+/* Nobody can serve it, and no restart is on its way. */
+static bool is_down(const struct cm_core *core, uint32_t number)
+{
+    const struct cm_chain *chain = &core->state->chains[number];
+    return !has_live_member(core, &chain->active) &&
+           !(chain->has_decided && has_live_member(core, &chain->decided));
+}
+
 /* The node that keeps the chain from its end; 0: it has ended, or stands still anyway, because it
  * is halted or nobody of it lives. */
 static uint32_t who_is_awaited(const struct cm_core *core, uint32_t number)
@@ -77,10 +93,7 @@ static uint32_t who_is_awaited(const struct cm_core *core, uint32_t number)
     const struct cm_chain *chain = &core->state->chains[number];
     const struct plan_row *row = &chain->active;
     const struct cm_chain_book *book = &core->books[number];
-    uint32_t living = 0;
-    for (uint32_t i = 0; i < row->members_count; i++)
-        living += cm_member_is_alive(core, row->members[i]) ? 1 : 0;
-    if (!chain->has_decided && (living == 0 || cm_chain_is_halted(core, number)))
+    if (is_down(core, number) || (!chain->has_decided && cm_chain_is_halted(core, number)))
         return 0;
     if (chain->has_decided || !row->frozen || row->joiner.node != 0 || book->proposal != 0)
         return row->members[0].node;
@@ -206,15 +219,18 @@ static void look_at_drain(struct cm_core *core)
 }
 
 /* Over when every chain has gone on. Those of which no member has lived on go on by the same rules
- * without it (R33), or never, so after an order to start they are not waited for. */
+ * without it (R33), or never. So they are not waited for after an order to start, nor once a node
+ * of theirs is back and the others have had their time: repairs and snapshots pause meanwhile. */
 static bool is_over(const struct cm_core *core, enum wire_stop stop)
 {
     for (uint32_t i = 0; i < core->state->chain_count; i++) {
         const struct plan_row *row = &core->state->chains[i].active;
-        bool is_awaited = stop == WIRE_STOP_DONE;
-        for (uint32_t k = 0; k < row->members_count; k++)
-            is_awaited = is_awaited || cm_member_is_alive(core, row->members[k]);
-        if (row->frozen && is_awaited)
+        uint64_t back_us = core->books[i].gather_since_us;
+        if (!row->frozen)
+            continue;
+        bool is_given_up = stop == WIRE_STOP_LEAVING ||
+                           (back_us != 0 && core->now_us > back_us + cm_stop_grace_us(core, i));
+        if (!is_given_up || has_live_member(core, row))
             return false;
     }
     return true;

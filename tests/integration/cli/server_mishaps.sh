@@ -1,5 +1,6 @@
 # shellcheck shell=bash
-# Cases of server.sh: too many clients, an option that was left over, and files that are deleted while it runs.
+# Cases of server.sh: too many clients, an option that was left over, chains that wait, and files that are deleted
+# while it runs.
 
 is_crowded() { [ "$(http --max-time 3 127.0.0.1:8333/_catena/health/live)" = 000 ]; }
 
@@ -30,6 +31,69 @@ case_restore_left_over() {
     mount --bind shelf a
     await ready && check_files && stop server
     ! grep -E 'event=restor(ed|ing)' log || complain "the master was restored"
+}
+
+root_s3() { s3 admin:a-long-secret "$@"; }
+can_list() { [ "$(root_s3 data)" = 200 ]; }
+is_refused_at_once() { # PATH CURL_OPTION...
+    curl -s --max-time 5 --aws-sigv4 aws:amz:us-east-1:s3 -H 'x-amz-content-sha256: UNSIGNED-PAYLOAD' \
+        -u admin:a-long-secret "127.0.0.1:8333/$1" "${@:2}" | grep 'SlowDown.*no live replica'
+}
+
+# The chains of node 103 are down, and the others serve.
+only_its_keys_are_closed() {
+    local key closed=()
+    await ready && await started
+    until_true 60 "the planned stop ends" status_is '.stop == "none" and .degraded.chains_frozen == 0'
+    ! catena status --check >/dev/null || complain "status --check passes"
+    until_true 60 "listings are refused" is_refused_at_once data
+    for key in $(seq 24); do
+        if catena locate --json "data/$key" | jq -e '.members[0].node == 103' >/dev/null; then
+            closed+=("$key")
+            must is_refused_at_once "data/$key"
+            must is_refused_at_once "data/$key" -X PUT -d value
+        else
+            is 200 "$(root_s3 "data/$key")"
+            is 200 "$(root_s3 "data/$key" -X PUT -d value)"
+        fi
+    done
+    ((${#closed[@]} > 0 && ${#closed[@]} < 24)) || complain "closed keys: ${closed[*]}"
+    is 200 "$(http 127.0.0.1:8333/_catena/health/ready)"
+    is 200 "$(root_s3 "made" -X PUT)"
+    is 200 "$(root_s3 "made?location=")"
+    is 200 "$(root_s3 "declared?object-lock=")"
+}
+
+case_chains_wait() {
+    export CATENA_ROOT_SECRET=a-long-secret
+    disk a && disk b && disk c
+    serve --chains 6 --replicas 1 a b c && stop server
+    cp -a c older
+    serve --replicas 1 a b c
+    must s3 admin:a-long-secret 'data/[1-24]' -X PUT -d value
+    stop server
+    cp -a c current
+
+    say "all nodes run, but one has an older copy of its disk"
+    wipe c && cp -a older/. c
+    launch catena server --buckets declared:object-lock a b c
+    only_its_keys_are_closed
+    stop server
+
+    say "its disk is not mounted"
+    mkdir shelf && mount --bind c shelf && umount c
+    mounts+=("$PWD/shelf")
+    launch catena server a b c
+    await ready
+    until_true 60 "listings are refused" is_refused_at_once data
+
+    say "the current disk returns"
+    wipe shelf && cp -a current/. shelf && mount --bind shelf c
+    await replicated
+    until_true 30 "listings work" can_list
+    is "$(printf '200%.0s' $(seq 24))" "$(root_s3 'data/[1-24]' -I)"
+    stop server
+    unset CATENA_ROOT_SECRET
 }
 
 is_whole() { catena health -q replicated && catena status --check; }

@@ -145,11 +145,14 @@ void bench_receive(struct bench *bench, uint32_t peer, struct wire_message *mess
     bench_step(bench, &event);
 }
 
-static struct bench *bare_with(uint64_t resend_us)
+static struct bench *bare_with(uint64_t resend_us, uint64_t fail_fast_us)
 {
     struct bench *bench = calloc(1, sizeof *bench);
-    struct cl_options options = {
-        .masters = master_addresses, .masters_count = 2, .reads_lead = 64, .resend_us = resend_us};
+    struct cl_options options = {.masters = master_addresses,
+                                 .masters_count = 2,
+                                 .reads_lead = 64,
+                                 .resend_us = resend_us,
+                                 .fail_fast_us = fail_fast_us};
     bench->sent = calloc(BENCH_QUEUE, sizeof *bench->sent);
     bench->done = calloc(BENCH_QUEUE, sizeof *bench->done);
     bench->now_us = 1000000;
@@ -162,7 +165,7 @@ static struct bench *bare_with(uint64_t resend_us)
 
 struct bench *bench_new_bare(void)
 {
-    return bare_with(0);
+    return bare_with(0, 0);
 }
 
 static void send_first_map(struct bench *bench)
@@ -219,7 +222,12 @@ struct bench *bench_new(void)
 
 struct bench *bench_new_impatient(void)
 {
-    return with_map(bare_with(1000000));
+    return with_map(bare_with(1000000, 0));
+}
+
+struct bench *bench_new_failing_fast(uint64_t after_us)
+{
+    return with_map(bare_with(0, after_us));
 }
 
 void bench_free(struct bench *bench)

@@ -58,6 +58,8 @@ struct bench {
 struct bench *bench_new(void);
 /* The same, but it sends a request again whenever the answer is late, for tests of two copies. */
 struct bench *bench_new_impatient(void);
+/* A core that knows the map, with cl_options.fail_fast_us. */
+struct bench *bench_new_failing_fast(uint64_t after_us);
 /* A core before its first tick. */
 struct bench *bench_new_bare(void);
 void bench_free(struct bench *bench);

@@ -149,6 +149,57 @@ START_TEST(bad_arguments_are_refused_with_a_reason)
 }
 END_TEST
 
+/* The node of that chain's only member has been started again since. */
+static void lose_chain(struct bench *b, uint32_t chain)
+{
+    struct wire_member member;
+    struct wire_row row = bench_row(&member, chain, BENCH_EPOCH + 1, 0, 1);
+    member.incarnation = 0;
+    bench_install_row(b, &row, BENCH_EPOCH + 1);
+}
+
+START_TEST(a_chain_that_stays_down_fails_only_its_own_new_operations)
+{
+    struct bench *b = bench_new_failing_fast(2000000);
+    struct wire_member members[3];
+    uint32_t chain = bench_chain_of("cat");
+    char other[] = "a";
+    while (bench_chain_of(other) == chain)
+        other[0]++;
+    lose_chain(b, chain);
+    bench_get(b, 1, "cat");
+    bench_advance(b, 2000000);
+    bench_put(b, 2, "cat");
+    ck_assert_ptr_nonnull(strstr(expect_done(b, 2, ERR_UNREACHABLE)->text, "no live replica"));
+    bench_submit(b, (struct cl_submit){.kind = CL_OP_LIST, .op = 3, .limit = 10});
+    (void)expect_done(b, 3, ERR_UNREACHABLE);
+    bench_get(b, 4, other);
+    expect_not_done(b, 4);
+    expect_not_done(b, 1);
+
+    /* No master tells the news, but the node that the failed put has asked. */
+    struct bench_sent *asked = expect_sent(b, WIRE_GET);
+    while (!slice_equal(asked->message.u.get.key, slice_of_text("?")))
+        asked = expect_sent(b, WIRE_GET);
+    struct wire_row row = bench_row(members, chain, BENCH_EPOCH + 2, 0, 3);
+    answer_refused(b, asked, ERR_WRONG_EPOCH, &row);
+    bench_get(b, 5, "cat");
+    expect_not_done(b, 5);
+    bench_free(b);
+}
+END_TEST
+
+START_TEST(a_chain_that_stays_down_is_waited_for_by_default)
+{
+    struct bench *b = bench_new();
+    lose_chain(b, bench_chain_of("cat"));
+    bench_advance(b, 2000000);
+    bench_get(b, 1, "cat");
+    expect_not_done(b, 1);
+    bench_free(b);
+}
+END_TEST
+
 int main(void)
 {
     const TTest *const tests[] = {
@@ -161,6 +212,8 @@ int main(void)
         a_put_stays_when_only_the_tail_changed,
         an_operation_without_chains_ends_early_with_advice,
         bad_arguments_are_refused_with_a_reason,
+        a_chain_that_stays_down_fails_only_its_own_new_operations,
+        a_chain_that_stays_down_is_waited_for_by_default,
     };
     return bench_run("cl_route", tests, ARRAY_COUNT(tests));
 }

@@ -364,9 +364,9 @@ const struct cli_command command_up = {
     .operands = "--dir DIR",
     .summary = "Start a local cluster, or those of its processes that are not running",
     .details = "Starts masters, nodes and an S3 gateway on 127.0.0.1 with their data in DIR, waits "
-               "until every chain serves\n"
-               "(and up to 10 s more for all replicas), prints the addresses and an S3 access key, "
-               "and leaves the processes\n"
+               "until a chain serves\n"
+               "(and up to 10 s more for all chains and replicas), prints the addresses and an S3 "
+               "access key, and leaves the processes\n"
                "running. DIR/cluster.json lists them; their logs are in DIR/log.\n"
                "Run it again to restart stopped or killed processes with the same data and "
                "addresses, or with\n"

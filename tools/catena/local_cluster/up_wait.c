@@ -192,8 +192,8 @@ static const char *missing_of(const struct up *up, const struct catena_cluster *
         return "the nodes to register";
     if (cluster->chain_count == 0)
         return creation;
-    if (health.chains_down > 0)
-        return "every chain to serve";
+    if (health.chains_down == cluster->chain_count)
+        return "the chains to serve";
     return NULL;
 }
 
@@ -267,6 +267,10 @@ enum cli_exit up_wait_until_it_serves(struct up *up, struct catena_cluster **ret
             bool has_features = up->cluster.is_founded || !view_awaits_first_features(cluster);
             if ((view_is_healthy(&health) && has_features) ||
                 now - serves_since >= FULL_LENGTH_MS) {
+                up_end_waiting_line(up);
+                if (health.chains_down > 0)
+                    cli_note(up->cli, "%zu of %zu chains are down: catena status says what to do",
+                             health.chains_down, cluster->chain_count);
                 *ret_cluster = cluster;
                 return CLI_OK;
             }

@@ -27,7 +27,8 @@ enum {
     POLL_MAX_MS = 1000,
     CHAINS_PER_POLL_MS = 8, /* each poll costs the leader a pass over all chains */
     QUIET_WAIT_MS = 2000,   /* a shorter wait is not logged */
-    STRAGGLERS_MS = 15000,  /* how long a restart waits for the last nodes and chains */
+    STRAGGLERS_MS = 15000,  /* how long a restart waits for the last nodes */
+    LAST_CHAINS_MS = 5000,  /* and, once a chain serves, for the others */
     DRAIN_POLL_US = 500000,
     LEADERLESS_MS = 2500, /* longer than an election */
     DEPARTURE_MS = 5000,
@@ -60,6 +61,7 @@ struct control {
     /* Steps of the start, in their order. None is undone. */
     bool has_plan;
     uint64_t leader_seen_ms;
+    uint64_t serving_seen_ms;
     bool is_declared;
     bool is_admin_granted;
     bool wants_gateway;
@@ -248,7 +250,10 @@ static bool enter_service(struct control *control, struct text *why)
         resume_cluster(control);
     if (!wait_for(why, health_serving(control->view)))
         return false;
-    if (is_patient && health.chains_down + health.chains_frozen > 0)
+    if (control->serving_seen_ms == 0)
+        control->serving_seen_ms = clock_ms();
+    if (is_patient && clock_ms() < control->serving_seen_ms + LAST_CHAINS_MS &&
+        health.chains_down + health.chains_frozen > 0)
         return wait_for(why, "every chain to serve");
     control->is_declared = declared_apply(&server->settings.declared, control->client,
                                           control->view->features, is_first, why);

@@ -43,6 +43,14 @@ static bool has_dead_chain(const struct catena_cluster *view)
     return false;
 }
 
+static bool has_resumed_chain(const struct catena_cluster *view)
+{
+    for (size_t i = 0; i < view->chain_count; i++)
+        if (!view->chains[i].is_frozen && view_chain_serves(view, &view->chains[i]))
+            return true;
+    return false;
+}
+
 /* The masters tell a host's stop from an operator's only in this text. */
 static bool stop_ends_by_itself(const struct catena_cluster *view)
 {
@@ -60,15 +68,15 @@ const char *health_serving(const struct catena_cluster *view)
         return "the chains to be created";
     if (view_awaits_first_features(view))
         return "the feature level to be enabled";
+    if (view->stop != CATENA_STOP_DONE || has_resumed_chain(view))
+        return health.chains_down == view->chain_count ? "the chains to serve (see catena status)"
+                                                       : NULL;
     /* With every node back, an order to start would not help such a chain. */
-    if (view->stop == CATENA_STOP_DONE && health.nodes_not_alive == 0 && has_dead_chain(view))
+    if (health.nodes_not_alive == 0 && has_dead_chain(view))
         return "the chains that have no in-sync replica (catena status says what to do)";
-    if (view->stop == CATENA_STOP_DONE && stop_ends_by_itself(view))
+    if (stop_ends_by_itself(view))
         return "the chains to resume after a host's shutdown, which they do by themselves";
-    if (view->stop == CATENA_STOP_DONE)
-        return "the end of the planned stop (catena admin start)";
-    return health.chains_down == view->chain_count ? "the chains to serve (see catena status)"
-                                                   : NULL;
+    return "the end of the planned stop (catena admin start)";
 }
 
 static bool waits_for_host(const struct catena_cluster *view, const struct catena_chain *chain,
@@ -78,7 +86,9 @@ static bool waits_for_host(const struct catena_cluster *view, const struct caten
     bool is_here = false;
     for (size_t i = 0; i < serving; i++)
         is_here = is_here || is_local(plan, chain->members[i].node);
-    if (is_here && !view_chain_serves(view, chain) && view_chain_lives(view, chain))
+    if (!view_chain_lives(view, chain))
+        return false; /* there is nobody to catch up with */
+    if (is_here && !view_chain_serves(view, chain))
         return true; /* it is failing over, perhaps from this host's previous process */
     if (serving >= chain->replicas || (is_here && view->host_count >= chain->replicas))
         return false;

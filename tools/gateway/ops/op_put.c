@@ -72,7 +72,6 @@ static void on_put(void *context, const struct catena_result *result)
 {
     struct s3 *s3 = context;
     s3->early.full_node = result->status == CATENA_NO_SPACE ? s3_full_node(result->error_text) : 0;
-    s3->early.is_below_floor = s3_names_write_floor(result->error_text);
     s3->early.has_blocked_key =
         result->status == CATENA_INVALID && s3_names_blocked_key(result->error_text);
     s3_end_early(s3, result);

@@ -6,6 +6,7 @@
 
 #include "base/blocked_key_text.h"
 #include "base/bucket_name.h"
+#include "base/chain_down.h"
 #include "base/lost_fragments.h"
 #include "base/system/clock.h"
 #include "tools/gateway/lifecycle/lifecycle_worker.h"
@@ -267,19 +268,16 @@ bool s3_names_blocked_key(const char *error_text)
     return error_text != NULL && strstr(error_text, BLOCKED_KEY_TEXT) != NULL;
 }
 
-bool s3_names_write_floor(const char *error_text)
-{
-    return error_text != NULL && strstr(error_text, " answered WRITE_FLOOR") != NULL;
-}
-
 /* The library retries a write that a head refuses, and names the last refusal when it gives up. */
-static const char *name_write_floor(const struct s3 *s3)
+const char *s3_name_outage(const char *error_text)
 {
-    bool is_below = s3->early.status == CATENA_TIMEOUT ? s3->early.is_below_floor
-                                                       : s3_names_write_floor(catena_error_text());
-    return is_below ? "Nothing was written, because too few replicas are available (the write "
-                      "floor). Try again later, or ask the operator to check catena status."
-                    : NULL;
+    if (error_text != NULL && strstr(error_text, " answered WRITE_FLOOR") != NULL)
+        return "Nothing was written, because too few replicas are available (the write floor). Try "
+               "again later, or ask the operator to check catena status.";
+    if (error_text != NULL && strstr(error_text, CHAIN_DOWN_TEXT) != NULL)
+        return "The request needs a part of the cluster that has no live replica. Try again later, "
+               "or ask the operator to check catena status.";
+    return NULL;
 }
 
 void s3_fail(struct s3 *s3, enum s3_error error, const char *detail)
@@ -288,7 +286,8 @@ void s3_fail(struct s3 *s3, enum s3_error error, const char *detail)
     if (error == S3_InsufficientStorage && detail == NULL)
         detail = name_full_node(s3, full_node, sizeof full_node);
     if (error == S3_SlowDown && detail == NULL)
-        detail = name_write_floor(s3);
+        detail =
+            s3->early.status != CATENA_OK ? s3->early.outage : s3_name_outage(catena_error_text());
     const struct gw_route *subject = s3->subject != NULL ? s3->subject : &s3->route;
     /* Strangers learn nothing of the object. Whether it is missing is decided below. */
     if (s3->must_have_acl && s3_error_status(error) < 500 && error != S3_NoSuchKey) {

@@ -168,7 +168,7 @@ struct early {
     enum catena_status status;
     struct catena_info info; /* with its metadata */
     uint32_t full_node;      /* with CATENA_NO_SPACE: as s3_full_node */
-    bool is_below_floor;     /* the put timed out because of the write floor */
+    const char *outage;      /* as s3_name_outage */
     bool has_blocked_key;
 };
 

@@ -50,6 +50,21 @@ START_TEST(host_is_ready_while_any_chain_serves)
 }
 END_TEST
 
+START_TEST(chain_that_cannot_resume_holds_no_host_back)
+{
+    struct catena_member former = {.node = 1, .incarnation = 1, .role = "head"};
+    make_healthy();
+    chains[0] = (struct catena_chain){
+        .replicas = 3, .members = &former, .member_count = 1, .is_frozen = true};
+    view.stop = CATENA_STOP_DONE;
+    ck_assert_ptr_null(health_serving(&view));
+    ck_assert_ptr_null(health_started(&view, &plan, false));
+    ck_assert_ptr_nonnull(health_replicated(&view, text));
+    chains[1].is_frozen = true;
+    ck_assert_ptr_nonnull(health_serving(&view));
+}
+END_TEST
+
 START_TEST(host_is_not_ready_while_the_masters_are_rolled_back)
 {
     make_healthy();
@@ -286,12 +301,14 @@ START_TEST(stop_ends_by_itself_if_the_cluster_has_another_host)
     ck_assert(!health_needs_host_stop(&view, &plan));
 
     view.stop = CATENA_STOP_DONE;
+    chains[0].is_frozen = chains[1].is_frozen = true;
     view.stop_text = "A host did that when it shut down. They resume by themselves once";
     ck_assert_ptr_null(strstr(health_serving(&view), "admin start"));
 }
 END_TEST
 
 SUITE_MAIN("server_health", failed_probe_counts_without_the_control_thread,
+           chain_that_cannot_resume_holds_no_host_back,
            host_is_not_ready_while_the_masters_are_rolled_back,
            lacking_disk_holds_a_start_back_only_while_chains_are_short,
            chain_is_not_replicated_while_the_masters_have_to_spread_it,

@@ -232,22 +232,47 @@ START_TEST(an_operator_need_not_wait_for_the_third)
 }
 END_TEST
 
-/* Chains that are lost for good wait for another order; the cluster works without them. */
+/* Chains that are lost for good wait for another order; the cluster works without them. The stop
+ * ends by an order, by itself, and by itself although a node stays away. */
 START_TEST(a_lost_chain_does_not_keep_the_cluster_from_being_started)
 {
     start(FEATURES_KNOWN);
     stop_all();
     for (uint32_t id = 1; id <= 3; id++)
         switch_off(id);
-    for (uint32_t id = 1; id <= 3; id++) {
+    for (uint32_t id = _i == 2 ? 2 : 1; id <= 3; id++) {
         world_restart(&world, id);
         world_node(&world, id)->is_complete[0] = false; /* its disk lost that one */
     }
-    order("stop", 0);
+    if (_i == 0)
+        order("stop", 0);
     world_run(&world, 10000000);
     ck_assert(world_row(&world, 0)->frozen);
     ck_assert(!world_row(&world, 1)->frozen);
     ck_assert_uint_eq(status()->stop, WIRE_STOP_NONE);
+}
+END_TEST
+
+/* The nodes die one after the other, so a removal is decided that nobody is left to activate. */
+START_TEST(a_lost_chain_does_not_keep_the_cluster_from_being_stopped)
+{
+    start(FEATURES_KNOWN);
+    uint32_t tail = world_row(&world, 0)->members[2].node;
+    world_kill(&world, tail);
+    world_refuse(&world, tail);
+    for (uint32_t id = 1; id <= 3; id++)
+        if (id != tail)
+            world_kill(&world, id);
+    world_run(&world, 10000000);
+    for (uint32_t id = 1; id <= 3; id++) {
+        world_restart(&world, id);
+        world_node(&world, id)->is_complete[0] = false;
+    }
+    world_run(&world, 10000000);
+    ck_assert(cm_core_state(world.core)->chains[0].has_decided);
+    order("stop", 1);
+    world_run(&world, 3000000);
+    ck_assert_uint_eq(status()->stop, WIRE_STOP_DONE);
 }
 END_TEST
 
@@ -486,7 +511,8 @@ int main(void)
     tcase_add_loop_test(tcase, two_of_three_go_on_without_the_third, 1, 4);
     tcase_add_test(tcase, an_operator_need_not_wait_for_the_third);
     tcase_add_loop_test(tcase, who_went_unseen_comes_back_without_a_copy, 1, 4);
-    tcase_add_test(tcase, a_lost_chain_does_not_keep_the_cluster_from_being_started);
+    tcase_add_loop_test(tcase, a_lost_chain_does_not_keep_the_cluster_from_being_started, 0, 3);
+    tcase_add_test(tcase, a_lost_chain_does_not_keep_the_cluster_from_being_stopped);
     tcase_add_test(tcase, who_lacks_the_end_gets_a_copy);
     tcase_add_test(tcase, who_was_cut_off_need_not_stand_where_the_chain_ended);
     tcase_add_test(tcase, a_stop_can_be_taken_back);
