@@ -185,6 +185,7 @@ PARTS = {
     "hosts-1": host_sweep(55, "the sweep of stop orders: the first host is shut down", "stop_order_clean"),
     "hosts-2": host_sweep(55, "the sweep of stop orders: the first host is killed; hosts that stop together; five hosts", "stop_order_other"),
     "hosts-3": host_sweep(10, "the sweep of disk states at boot", "disk_states"),
+    "hosts-4": host_sweep(15, "the sweep of disk states at boot, under the systemd units", "disk_states_units"),
     "overload": integration(30, "full links, disks and CPUs under every kind of load", long_tests("overload", alone), [
         named("overload_sampled", alone),
     ]),
