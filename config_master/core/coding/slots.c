@@ -355,7 +355,9 @@ static bool drain(const struct plan *plan)
     if (!holder->node->is_draining && (plan->facts->is_available || !holder->live->is_full))
         return false;
     struct choice choice = choose_for_move(plan);
-    plan->core->coding->slots_undrained += choice.node == NULL && holder->node->is_draining;
+    /* The outgoing holder of another slot can take this one as soon as that slot is complete. */
+    plan->core->coding->slots_undrained +=
+        choice.node == NULL && holder->node->is_draining && cm_group_is_complete(plan->next);
     if (!is_ready(choice))
         return false;
     move(plan, choice.node);

@@ -124,7 +124,8 @@ static void print_node(const struct cm_core *core, const struct cm_node *node, b
         text_append(text, "can be removed again. ");
         return;
     }
-    text_append(text, is_donor ? "is needed while " : "cannot finish while ");
+    const char *verb = is_alarm ? "cannot finish" : "waits";
+    text_append(text, "%s while ", is_donor ? "is needed" : verb);
     cm_blocker_print(&blocker, text);
     text_append(text, ": keep its disk%s. ", cm_is_alive(core, node->id) ? "" : ", and start it");
 }

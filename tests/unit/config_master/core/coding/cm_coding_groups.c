@@ -564,6 +564,42 @@ START_TEST(a_drained_node_that_runs_is_needed_only_for_the_fragments_that_it_has
 }
 END_TEST
 
+/* The new node is still taking over slots. Their outgoing holders are the only nodes that can take
+ * the drained node's slots of the same groups, as soon as those moves have ended. */
+START_TEST(a_drain_that_waits_for_a_move_is_not_called_impossible)
+{
+    const uint32_t drained = 3;
+    start_coded("abc", "2+1");
+    enable_rebalancing();
+    holders[4].is_stalled = true;
+    world_add_node(&world, 4)->syncs = true;
+    run_s(10);
+    ck_assert_uint_gt(slots_of(4), 0);
+    ck_assert_int_eq(admin(WIRE_ADMIN_NODE_DRAIN, drained, WIRE_DRAIN_BEGIN, ""), ERR_OK);
+    for (uint32_t step = 0; step < 200; step++) {
+        holders[4].is_stalled = step < 20;
+        world_run(&world, 100000);
+        ck_assert_msg(strstr(alarms(), "cannot finish") == NULL, "%s", alarms());
+        ck_assert_msg(strstr(notices(), "cannot finish") == NULL, "%s", notices());
+    }
+    ck_assert_int_eq(admin(WIRE_ADMIN_NODE_REMOVE, drained, 0, ""), ERR_OK);
+    world_release(&world);
+}
+END_TEST
+
+START_TEST(a_drain_without_space_for_its_fragments_raises_an_alarm)
+{
+    start_coded("abcdef", "4+1");
+    for (uint32_t id = 1; id <= 5; id++)
+        set_space(id, 88 * GIB, 100 * GIB);
+    run_s(2);
+    ck_assert_int_eq(admin(WIRE_ADMIN_NODE_DRAIN, 6, WIRE_DRAIN_BEGIN, ""), ERR_OK);
+    run_s(5);
+    expect(alarms(), "A drain cannot finish");
+    world_release(&world);
+}
+END_TEST
+
 START_TEST(a_new_leader_trusts_no_margin_until_the_holders_have_reported)
 {
     start_coded("abcdef", "4+1");
@@ -583,6 +619,8 @@ START_TEST(a_new_leader_trusts_no_margin_until_the_holders_have_reported)
 END_TEST
 
 SUITE_MAIN("cm_coding_groups", a_new_leader_trusts_no_margin_until_the_holders_have_reported,
+           a_drain_that_waits_for_a_move_is_not_called_impossible,
+           a_drain_without_space_for_its_fragments_raises_an_alarm,
            a_drained_node_gives_back_what_only_it_has,
            a_drained_node_that_is_down_is_not_empty_while_a_stripe_may_need_it,
            a_drained_node_that_runs_is_needed_only_for_the_fragments_that_it_has,

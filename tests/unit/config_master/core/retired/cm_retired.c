@@ -335,7 +335,7 @@ START_TEST(a_master_that_starts_before_the_nodes_removes_no_drained_node)
     world_become_leader(&world);
     ck_assert_int_eq(remove_node(), ERR_BUSY);
     ck_assert_uint_gt(status()->drains->chains, 0);
-    expect(notices(), "The drain of node 2 cannot finish while chain 0 has a replica that has not");
+    expect(notices(), "The drain of node 2 waits while chain 0 has a replica that has not");
     mute_all(false);
     run_s(1);
     ck_assert_int_eq(remove_node(), ERR_BUSY);
