@@ -70,7 +70,9 @@ bool cn_core_view(const struct cn_core *core, uint32_t id, struct cn_chain_view 
             CN_BAD_CHUNKS(chain)->count > CN_BAD_CHUNKS(chain)->lost || is_repairing_records(chain),
         .has_lost = CN_BAD_CHUNKS(chain)->lost > 0 || chain->lost.is_lost || has_open_loss,
         .has_open_loss = has_open_loss,
-        .is_giving_up = chain->content.is_loss_accepted || chain->lost.was_given_up,
+        /* A replica that awaits a resync has that mark only in case its chain restarts from it. */
+        .is_giving_up =
+            cn_is_serving(chain) && (chain->content.is_loss_accepted || chain->lost.was_given_up),
         .is_restorable = chain->lost.is_restorable,
         .is_tainted = chain->lost.is_tainted,
         .is_alone = cn_is_serving(chain) && chain->row.members_count == 1,

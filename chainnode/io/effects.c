@@ -17,19 +17,29 @@ void node_halt(struct node *node, enum err err, const char *text)
         return;
     node->is_halted = true;
     node->halt_err = err;
+    if (err == ERR_DISK_LOST || err == ERR_NO_SPACE || err == ERR_SHORTAGE)
+        node->has_store_failed = true;
     text_format(node->halt_text, sizeof node->halt_text, "%s",
                 text == NULL || text[0] == '\0' ? err_text(err) : text);
+}
+
+void node_halt_to_repair(struct node *node, const char *text)
+{
+    node->wants_again = true;
+    node->is_halted = false;
+    node_halt(node, ERR_CORRUPT, text);
 }
 
 /* What the core says of the disk is about this directory. */
 static void on_halt(struct node *node, const struct cn_effect *effect)
 {
     char text[sizeof node->halt_text];
+    enum err err = effect->is_corrupt ? ERR_CORRUPT : effect->err;
+    node->has_store_failed = node->has_store_failed || effect->is_corrupt;
     if (effect->is_corrupt &&
         corrupt_restart_note(node->settings->own.directory, effect->chain, node->wall_ms)) {
         node->wants_again = true;
-        node_halt(node, effect->err,
-                  "a record on disk cannot be read: the node restarts to repair it");
+        node_halt(node, err, "a record on disk cannot be read: the node restarts to repair it");
         return;
     }
     /* A start releases the ballast, and finds out how much space there is (D165). */
@@ -38,7 +48,7 @@ static void on_halt(struct node *node, const struct cn_effect *effect)
     bool is_disk = effect->err == ERR_DISK_LOST || effect->err == ERR_NO_SPACE;
     if (is_disk)
         text_format(text, sizeof text, "%.300s: %s", node->settings->own.directory, effect->text);
-    node_halt(node, effect->err, is_disk ? text : effect->text);
+    node_halt(node, err, is_disk ? text : effect->text);
 }
 
 static void on_peer(struct node *node, const struct cn_effect *effect)

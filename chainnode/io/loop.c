@@ -132,11 +132,8 @@ static void node_rebuild(struct node *node)
         return;
     }
     log_warning("rebuild_ordered", "chains=%u", count);
-    node->wants_again = true;
-    enum err why = node->is_halted ? node->halt_err : ERR_CORRUPT;
-    node->is_halted = false; /* this is the better reason */
-    node_halt(node, why,
-              "an SST file of the store cannot be read: the node restarts and rebuilds the store");
+    node_halt_to_repair(
+        node, "an SST file of the store cannot be read: the node restarts and rebuilds the store");
 }
 
 /* A compaction has met a corrupt block, and does not say of which chains: the next start does. */
@@ -146,10 +143,9 @@ static void node_look_for_bad_tables(struct node *node)
     if (!corrupt_restart_note(directory, 0, node->wall_ms) ||
         rebuild_order(directory, NULL, 0) != ERR_OK)
         return;
-    node->wants_again = true;
-    node->is_halted = false; /* this is the better reason */
-    node_halt(node, ERR_DISK_LOST,
-              "an SST file of the store is corrupt: the node restarts to repair it");
+    node->has_store_failed = true;
+    node_halt_to_repair(node,
+                        "an SST file of the store is corrupt: the node restarts to repair it");
 }
 
 static bool has_only_replica(const struct node *node)
@@ -375,7 +371,8 @@ void node_loop(struct node *node)
             transport_sleep(node->transport, until_us - now_us);
     }
     /* The core met the bad table before we did. */
-    if (node->is_halted && node->halt_err == ERR_DISK_LOST)
+    if (node->has_store_failed &&
+        (node->halt_err == ERR_DISK_LOST || node->halt_err == ERR_CORRUPT))
         node_rebuild(node);
     if (node->is_halted && !node->wants_again && atomic_load(&node->has_corrupt_table))
         node_look_for_bad_tables(node);

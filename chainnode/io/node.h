@@ -133,10 +133,11 @@ struct node {
     bool is_standing_by; /* it has logged that it waits to be needed as a donor (R148) */
     bool is_halted;
     enum err halt_err;
-    bool has_damage;    /* the verifier knows of some */
-    bool can_rebuild;   /* an order to write the store anew may be given (rebuild.h) */
-    bool is_renumbered; /* the worker runs again, with a higher incarnation (own_disk.h) */
-    bool wants_again;   /* the process begins again */
+    bool has_store_failed; /* it must not be touched again, not even to close it */
+    bool has_damage;       /* the verifier knows of some */
+    bool can_rebuild;      /* an order to write the store anew may be given (rebuild.h) */
+    bool is_renumbered;    /* the worker runs again, with a higher incarnation (own_disk.h) */
+    bool wants_again;      /* the process begins again */
     char halt_text[512];
     bool rebuild_lacked_space;   /* the rewrite at this start failed for that reason */
     uint64_t rebuild_free_bytes; /* what was free then */
@@ -161,6 +162,8 @@ void node_resume_gets(struct node *node);
 /* effects.c */
 void node_run_effects(struct node *node);
 void node_halt(struct node *node, enum err err, const char *text);
+/* Halts, to start again and repair corrupt data. That replaces any earlier reason. */
+void node_halt_to_repair(struct node *node, const char *text);
 /* Answers a request with REFUSED. */
 void node_refuse(struct node *node, uint64_t conn, uint64_t request, enum err err,
                  const char *text);

@@ -693,8 +693,7 @@ static void stop(struct worker *worker)
         node_figures_log(node);
     /* After a failed write the store must not be touched again, not even to close it: RocksDB would
      * try to write out what it holds. */
-    if (node->is_halted && (node->halt_err == ERR_DISK_LOST || node->halt_err == ERR_NO_SPACE ||
-                            node->halt_err == ERR_SHORTAGE))
+    if (node->has_store_failed)
         _exit(node->wants_again ? SUPERVISOR_AGAIN : 1);
     struct verifier *verifier = node->verifier;
     node_figures_close(node->figures);

@@ -139,6 +139,12 @@ corrupt_everywhere_and_find_on_node_1() { # OBJECT
     exits 0 admin scrub 1
 }
 
+# Automatic repairs lose nothing, and the disk stays in use.
+is_called_a_repair() {
+    ! grep err=DISK_LOST "$work"/node-?.log || complain "a disk with a corrupt table is called lost"
+    ! status_says 'given up' || complain "repaired records are called given up"
+}
+
 was_rewritten() { # TIMES NODE...
     local times=$1 id
     shift
@@ -193,6 +199,7 @@ records() {
     until_true 120 "every store is rewritten" was_rewritten 1 1 2 3
     healthy 120
     same || complain "a block of every replica: the objects are not what went in"
+    is_called_a_repair
     say "one block of a table on every replica: repaired"
 
     restart_all
@@ -201,6 +208,7 @@ records() {
     until_true 60 "both stores are rewritten" was_rewritten 2 2 3
     healthy 120
     same || complain "an update that meets a corrupt block: the objects are not what went in"
+    is_called_a_repair
     say "an update that meets a corrupt block on two replicas: repaired"
 
     restart_all
