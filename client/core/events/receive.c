@@ -109,7 +109,7 @@ static void receive_refused(struct cl_core *core, struct peer *peer,
     enum err err = err_is_valid(number) && number != ERR_OK ? (enum err)number : ERR_PROTOCOL;
     bool is_newer = map_install_refusal(core, refused);
     if (peer->watch_request != 0 && refused->request == peer->watch_request) {
-        if (refused->text.length > 0 && refused->text.length < sizeof core->map_refusal)
+        if (refused->text.length > 0)
             text_format(core->map_refusal, sizeof core->map_refusal, "%.*s",
                         (int)refused->text.length, (const char *)refused->text.data);
         core->map_refusal_by = peer->id;

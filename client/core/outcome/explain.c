@@ -292,7 +292,7 @@ static const char *advice(const struct op *op, enum err err)
  * own words. */
 static bool is_reason_wanted(const struct op *op, enum err err)
 {
-    if (op->last_reason[0] == '\0')
+    if (op->last_reason.length == 0)
         return false;
     switch ((unsigned)err) {
     case ERR_TIMEOUT:
@@ -361,7 +361,7 @@ static void explain_failure(const struct cl_core *core, const struct op *op, enu
 {
     /* A snapshot can be damaged without a wrong checksum: the node says how. */
     if (err == ERR_CORRUPT && op->snapshot_id != 0 && op->has_words && is_reason_wanted(op, err)) {
-        text_append(text, "%s", op->last_reason);
+        text_append(text, "%s", text_cstr(&op->last_reason));
         return;
     }
     text_append(text, "%s", headline(op, err));
@@ -370,7 +370,7 @@ static void explain_failure(const struct cl_core *core, const struct op *op, enu
                     (unsigned long long)((core->now_us - op->submitted_us) / 1000u), op->attempts,
                     op->attempts == 1 ? "attempt" : "attempts");
     if (is_reason_wanted(op, err))
-        text_append(text, "; %s", op->last_reason);
+        text_append(text, "; %s", text_cstr(&op->last_reason));
     if (op->in.kind == CL_OP_CHUNK &&
         (err == ERR_TIMEOUT || err == ERR_UNREACHABLE || err == ERR_CORRUPT))
         chunk_explain(core, op, text);
@@ -412,8 +412,8 @@ void explain(const struct cl_core *core, const struct op *op, const struct cl_re
         op = &part;
     }
     name_object(op, &text);
-    if (op->is_explained || (op->in.is_probe && op->last_reason[0] != '\0'))
-        text_append(&text, "%s", op->last_reason);
+    if (op->is_explained || (op->in.is_probe && op->last_reason.length > 0))
+        text_append(&text, "%s", text_cstr(&op->last_reason));
     else if (lacks_fragments(op, result->err))
         stripe_explain(core, op->stripe, result->err, &text);
     else if (is_reason_wanted(op, result->err) || !explain_outcome(op, result, &text))

@@ -97,7 +97,7 @@ static void end_bucket_waiters(struct cl_core *core, const struct op *lookup, en
                 op_wake(core, op);
                 continue;
             }
-            op_note_reason(op, err, "%s", lookup->last_reason);
+            op_note_reason(op, err, "%s", text_cstr(&lookup->last_reason));
             op->is_explained = true;
         }
         end_one(core, op, &result, NULL);
@@ -133,6 +133,7 @@ static void op_free(struct op *op)
     mem_free(op->memory);
     mem_free(op->cursors);
     mem_free(op->text);
+    text_release(&op->last_reason);
     mem_free(op);
 }
 

@@ -162,7 +162,7 @@ bool bucket_answered(struct cl_core *core, const struct op *lookup, enum err err
             op_wake(core, op);
             continue;
         }
-        op_note_reason(op, err, "%s", lookup->last_reason);
+        op_note_reason(op, err, "%s", text_cstr(&lookup->last_reason));
         backoff_begin(core, op, true);
     }
     return true;

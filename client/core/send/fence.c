@@ -29,7 +29,7 @@ bool fence_advance(struct cl_core *core, struct op *op)
 static void take_reason(struct op *op, const struct op *step)
 {
     op_note_reason(op, step->last_err, "chain %u: %s", step->chain,
-                   step->last_reason[0] == '\0' ? "no answer" : step->last_reason);
+                   step->last_reason.length == 0 ? "no answer" : text_cstr(&step->last_reason));
     op->has_words = step->has_words;
     op->attempts = step->attempts;
 }

@@ -153,7 +153,7 @@ void session_opened(struct cl_core *core, enum err err, const struct wire_admin_
             op_wake(core, op);
             continue;
         }
-        op_note_reason(op, err, "no session: %s", asker->last_reason);
+        op_note_reason(op, err, "no session: %s", text_cstr(&asker->last_reason));
         backoff_begin(core, op, true);
     }
 }

@@ -144,8 +144,8 @@ void op_note_reason(struct op *op, enum err err, const char *format, ...)
     va_start(arguments, format);
     text_append_v(&text, format, arguments);
     va_end(arguments);
-    text_format(op->last_reason, sizeof op->last_reason, "%s", text_cstr(&text));
+    text_release(&op->last_reason); /* only now, because it may be an argument */
+    op->last_reason = text;
     op->last_err = err;
     op->has_words = true;
-    text_release(&text);
 }

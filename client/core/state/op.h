@@ -7,10 +7,10 @@
 #define CATENA_CLIENT_CORE_STATE_OP_H
 
 #include "base/contract.h"
+#include "base/text.h"
 #include "client/core/state/state.h"
 
 enum {
-    CL_REASON_BYTES = 256,
     CL_INTERNAL_US =
         10000000, /* a session or bucket look-up is begun anew after this long in vain */
 };
@@ -120,7 +120,7 @@ struct op {
     bool is_refused;   /* last_reason is the refusal that has ended it */
     bool has_words;    /* last_reason quotes more than the error's own sentence */
     bool is_explained; /* last_reason is the whole explanation of the failure */
-    char last_reason[CL_REASON_BYTES];
+    struct text last_reason;
     char *text; /* of the failure, once ended */
 };
 

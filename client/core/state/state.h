@@ -30,13 +30,13 @@ struct cl_core {
     uint32_t pages_count;
     uint32_t pages_capacity;
     uint64_t pages_request;
-    uint64_t pages_us;         /* when the last of them came */
-    uint32_t fetches_in_vain;  /* polls for the first map that became late */
-    char map_refusal[512];     /* why a master that was asked has no map, in its words */
-    uint32_t map_refusal_by;   /* the peer id of that master */
-    uint64_t wanted_version;   /* the map is known to have got at least this new */
-    struct map buckets;        /* hash -> struct bucket */
-    uint32_t snapshots_cached; /* put into `buckets` since its snapshots were last dropped */
+    uint64_t pages_us;               /* when the last of them came */
+    uint32_t fetches_in_vain;        /* polls for the first map that became late */
+    char map_refusal[CL_TEXT_BYTES]; /* why a master that was asked has no map, in its words */
+    uint32_t map_refusal_by;         /* the peer id of that master */
+    uint64_t wanted_version;         /* the map is known to have got at least this new */
+    struct map buckets;              /* hash -> struct bucket */
+    uint32_t snapshots_cached;       /* put into `buckets` since its snapshots were last dropped */
 
     uint64_t ask_us;    /* nodes are asked for rows then; 0: nobody waits for one (R52) */
     size_t ask_cursor;  /* in map.nodes: */

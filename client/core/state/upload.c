@@ -73,7 +73,7 @@ static void tell_commit(struct cl_core *core, struct op *commit, const struct op
         return;
     }
     commit->verdict = err;
-    op_note_reason(commit, stage->last_err, "%s", stage->last_reason);
+    op_note_reason(commit, stage->last_err, "%s", text_cstr(&stage->last_reason));
     if (commit->state == OP_WAIT_ORDER)
         op_wake(core, commit);
 }

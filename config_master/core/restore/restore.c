@@ -383,15 +383,17 @@ static const char *what_is_missing(const struct cm_restore *restore, uint32_t no
 
 static bool append_missing(struct cm_restore *restore, uint64_t now_us, struct text *text)
 {
-    enum { NAMED_MAX = 8 };
+    enum { NAMED_MAX = 8, NAMES_BYTES = 300 }; /* the remedy has to fit into a client's error */
     uint32_t missing = 0;
+    uint32_t named = 0;
     for (uint32_t i = 0; i < restore->wanted_count; i++) {
         const char *what = what_is_missing(restore, restore->wanted[i], now_us);
-        if (what != NULL && ++missing <= NAMED_MAX)
-            text_append(text, "%snode %u %s", missing == 1 ? "" : "; ", restore->wanted[i], what);
+        missing += what != NULL;
+        if (what != NULL && named < NAMED_MAX && text->length < NAMES_BYTES)
+            text_append(text, "%snode %u %s", named++ == 0 ? "" : "; ", restore->wanted[i], what);
     }
-    if (missing > NAMED_MAX)
-        text_append(text, "; and %u more", missing - NAMED_MAX);
+    if (missing > named)
+        text_append(text, "; and %u more", missing - named);
     if (missing > 0 && restore->former != NULL)
         text_append(text, ". Start every node. To give up those that are lost, start again with "
                           "--without NODE,... (catena server: --master-option without=NODE,...)");

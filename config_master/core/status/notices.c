@@ -4,6 +4,13 @@
 
 enum { NOTICES_BYTES_MAX = 512 };
 
+static void drop_last_sentence(struct slice *text)
+{
+    do
+        text->length--;
+    while (text->length > 0 && memcmp(text->data + text->length - 1, ". ", 2) != 0);
+}
+
 void cm_notice_add(struct wire_message *message, const char *sentences)
 {
     struct slice *notices = &message->u.admin_reply.notices;
@@ -11,6 +18,6 @@ void cm_notice_add(struct wire_message *message, const char *sentences)
     *notices = cm_message_format(message, "%.*s%s%s", (int)notices->length,
                                  is_first ? "" : (const char *)notices->data, is_first ? "" : " ",
                                  sentences);
-    if (notices->length > NOTICES_BYTES_MAX)
-        notices->length = NOTICES_BYTES_MAX;
+    while (notices->length > NOTICES_BYTES_MAX)
+        drop_last_sentence(notices);
 }

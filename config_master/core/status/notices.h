@@ -4,7 +4,7 @@
 
 #include "config_master/core/cm_core.h"
 
-/* Appends to the notices of an ADMIN_REPLY. What does not fit is cut off. */
+/* Appends to the notices of an ADMIN_REPLY. A sentence that does not fit is left out. */
 void cm_notice_add(struct wire_message *message, const char *sentences);
 
 #endif

@@ -164,6 +164,27 @@ START_TEST(what_has_to_happen_first_is_waited_for_and_named)
 }
 END_TEST
 
+START_TEST(a_long_refusal_keeps_the_remedy_at_its_end)
+{
+    char refusal[800];
+    text_format(refusal, sizeof refusal, "%0700d: start the node", 0);
+    struct bench *b = bench_new();
+    bench_submit(b, (struct cl_submit){.kind = CL_OP_ADMIN,
+                                       .op = 1,
+                                       .admin_op = WIRE_ADMIN_NODE_REMOVE,
+                                       .deadline_us = b->now_us + 500000});
+    struct bench_sent *sent = expect_sent(b, WIRE_ADMIN);
+    struct wire_message message = {.type = WIRE_ADMIN_REPLY};
+    message.u.admin_reply = (struct wire_admin_reply){.request = sent->message.u.admin.request,
+                                                      .err = ERR_INVALID,
+                                                      .text = slice_of_text(refusal)};
+    bench_receive(b, sent->peer, &message);
+    const char *text = expect_done(b, 1, ERR_INVALID)->text;
+    ck_assert_msg(strstr(text, refusal) != NULL, "%s", text);
+    bench_free(b);
+}
+END_TEST
+
 /* Runs a call that the masters never answer. */
 static void expect_advice(struct cl_submit submit, enum err err, const char *words)
 {
@@ -550,6 +571,7 @@ int main(void)
         a_refusal_by_the_leader_is_reported_with_its_text,
         a_refusal_is_not_definite_while_another_copy_may_take_effect,
         what_has_to_happen_first_is_waited_for_and_named,
+        a_long_refusal_keeps_the_remedy_at_its_end,
         calls_to_the_masters_get_no_advice_about_objects,
         an_unknown_bucket_is_asked_once_of_the_leader,
         a_bucket_that_the_leader_does_not_know_ends_all_who_wait,

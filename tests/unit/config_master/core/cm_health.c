@@ -4,6 +4,7 @@
 
 #include "base/buf.h"
 #include "base/features.h"
+#include "config_master/core/status/notices.h"
 #include "tests/unit/base/suite.h"
 #include "tests/unit/config_master/core/health.h"
 
@@ -140,6 +141,18 @@ START_TEST(an_empty_directory_is_a_notice_for_a_day_and_no_alarm)
     run_s(1);
     ck_assert_str_eq(notices(), "");
     world_release(&world);
+}
+END_TEST
+
+START_TEST(a_notice_that_does_not_fit_is_not_cut_within_a_sentence)
+{
+    struct wire_message message = {.type = WIRE_ADMIN_REPLY};
+    for (int i = 0; i < 20; i++)
+        cm_notice_add(&message, "Node 1 has a problem: run the command that solves it.");
+    struct slice text = message.u.admin_reply.notices;
+    ck_assert(text.length > 400 && text.length <= 512);
+    ck_assert_str_eq(text_of(text) + text.length - 10, "solves it.");
+    wire_message_release(&message);
 }
 END_TEST
 
@@ -337,7 +350,8 @@ START_TEST(chains_that_wait_for_the_same_nodes_get_the_same_advice)
 }
 END_TEST
 
-SUITE_MAIN("cm_health", a_split_ends_after_a_node_registered_again_with_a_lower_incarnation,
+SUITE_MAIN("cm_health", a_notice_that_does_not_fit_is_not_cut_within_a_sentence,
+           a_split_ends_after_a_node_registered_again_with_a_lower_incarnation,
            the_obituary_of_such_a_node_counts, a_removed_node_takes_its_alarms_along,
            a_new_master_waits_for_no_node_that_was_removed_after_it_left_the_chain,
            an_empty_directory_is_a_notice_for_a_day_and_no_alarm,

@@ -162,6 +162,18 @@ START_TEST(only_eight_missing_nodes_are_named)
     assert_waits(ENOUGH_US, "3 more");
     ck_assert_ptr_nonnull(strstr(text_cstr(&waits_for), "node 11 "));
     ck_assert_ptr_null(strstr(text_cstr(&waits_for), "node 12 "));
+
+    /* With longer reasons fewer are named, so that a remedy still fits into an error. */
+    for (uint32_t id = OLD_NODES + 1; id <= ARRAY_COUNT(infos); id++) {
+        struct wire_heartbeat heartbeat = old_cluster_heartbeat(&old, 1, 0);
+        struct wire_beat_reply reply;
+        heartbeat.node = id;
+        heartbeat.stored_map = 0;
+        cm_restore_connected(restore, id, now_us);
+        cm_restore_beat(restore, &heartbeat, now_us, &reply);
+    }
+    assert_waits(BEAT_US, "node 4 has no map");
+    ck_assert_uint_lt(waits_for.length, 600);
     tear_down();
 }
 END_TEST
