@@ -91,10 +91,51 @@ static bool warn_about_domains(struct text *out, const struct catena_cluster *cl
     return true;
 }
 
+/* A host that is down counts: it is no reason to lower the write floor permanently. */
+static bool keeps_two_hosts(const struct catena_cluster *cluster, const struct node_list *without)
+{
+    const char *hosts[2];
+    uint32_t count = 0;
+    for (size_t i = 0; i < cluster->node_count; i++) {
+        uint32_t node = cluster->nodes[i].node;
+        const char *host = cluster->placements[i].host;
+        if (view_drain(cluster, node) != NULL || is_in_set(without, node) ||
+            (count > 0 && strcmp(host, hosts[0]) == 0) ||
+            (count > 1 && strcmp(host, hosts[1]) == 0))
+            continue;
+        if (count == 2)
+            return false;
+        hosts[count++] = host;
+    }
+    return count == 2;
+}
+
+static bool warn_about_floor(struct text *out, const struct catena_cluster *cluster,
+                             const struct node_list *without)
+{
+    uint32_t left = cluster->chains[0].replicas / 2; /* on the host that has fewer of a chain */
+    if (left == 0 || cluster->write_floor <= left || !keeps_two_hosts(cluster, without))
+        return false;
+    text_append(out,
+                "%swith 2 hosts and a write floor of %" PRIu32
+                ", writes can fail while one host is down: add a host, or run catena admin set "
+                "write-floor %" PRIu32,
+                out->length > 0 ? "; " : "", cluster->write_floor, left);
+    return true;
+}
+
+bool view_floor_warning(const struct catena_cluster *cluster, struct text *out)
+{
+    return cluster->chain_count > 0 && warn_about_floor(out, cluster, NULL);
+}
+
 bool view_drain_warning(const struct catena_cluster *cluster, const uint32_t *nodes, uint32_t count,
                         struct text *out)
 {
     const struct node_list set = {nodes, count};
-    return cluster->chain_count > 0 && (warn_about_domains(out, cluster, false, &set) ||
-                                        warn_about_domains(out, cluster, true, &set));
+    if (cluster->chain_count == 0)
+        return false;
+    bool is_shared = warn_about_domains(out, cluster, false, &set) ||
+                     warn_about_domains(out, cluster, true, &set);
+    return warn_about_floor(out, cluster, &set) || is_shared;
 }

@@ -38,7 +38,11 @@ lacks_master() { at a health replicated 2>&1 | grep "a third master"; [ "${PIPES
 until_true 60 "health replicated fails" lacks_master
 
 say "two hosts keep one master, and serve without the other host"
-at a admin node-remove "$node" --yes >/dev/null || die "node-remove"
+at a admin set write-floor 2 >/dev/null || die "set"
+at a admin node-remove "$node" --yes >"$work/removed" 2>&1 || die "node-remove"
+grep -q "set write-floor 1" "$work/removed" || complain "the removal does not warn of the write floor"
+status_says "set write-floor 1" >/dev/null || complain "status does not warn of the write floor"
+at a admin set write-floor 1 >/dev/null || die "set"
 await a '.is_healthy and (.masters | length) == 1'
 if [ -n "$(id_at masters a)" ]; then keeper=a other=b; else keeper=b other=a; fi
 until_true 60 "the removed master is set aside" test -d "$work/$other/1/master.removed"

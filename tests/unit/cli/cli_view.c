@@ -2,6 +2,7 @@
 
 #include "tests/unit/base/suite.h"
 #include "tools/catena/admin/scrub_view.h"
+#include "tools/shared/drain_view.h"
 
 /* Two nodes, one chain over both, one leading master. */
 struct world {
@@ -160,7 +161,40 @@ START_TEST(certificate_is_told_of_until_it_is_renewed)
 }
 END_TEST
 
-SUITE_MAIN("cli_view", certificate_is_told_of_until_it_is_renewed, full_cluster_is_healthy,
+START_TEST(a_write_floor_that_needs_both_of_two_hosts_is_warned_of)
+{
+    struct catena_node nodes[] = {{.node = 1, .state = "alive", .zone = "a"},
+                                  {.node = 2, .state = "alive", .zone = "a"},
+                                  {.node = 3, .state = "alive", .zone = "b"},
+                                  {.node = 4, .state = "down", .zone = "c"}};
+    struct catena_placement hosts[] = {{.host = "a"}, {.host = "a"}, {.host = "b"}, {.host = "c"}};
+    struct catena_chain chain = {.replicas = 3};
+    struct catena_cluster cluster = {.nodes = nodes,
+                                     .node_count = 4,
+                                     .placements = hosts,
+                                     .chains = &chain,
+                                     .chain_count = 1,
+                                     .write_floor = 2};
+    struct text text = {0};
+    ck_assert(!view_floor_warning(&cluster, &text));
+    ck_assert(!view_drain_warning(&cluster, &nodes[0].node, 1, &text));
+    ck_assert(view_drain_warning(&cluster, &nodes[3].node, 1, &text));
+    ck_assert_ptr_nonnull(strstr(text_cstr(&text), "set write-floor 1"));
+    chain.replicas = 2;
+    ck_assert(!view_floor_warning(&cluster, &text));
+    cluster.node_count = 3;
+    ck_assert(view_floor_warning(&cluster, &text));
+    chain.replicas = 4;
+    ck_assert(!view_floor_warning(&cluster, &text));
+    chain.replicas = 3;
+    cluster.write_floor = 1;
+    ck_assert(!view_floor_warning(&cluster, &text));
+    text_release(&text);
+}
+END_TEST
+
+SUITE_MAIN("cli_view", a_write_floor_that_needs_both_of_two_hosts_is_warned_of,
+           certificate_is_told_of_until_it_is_renewed, full_cluster_is_healthy,
            dead_member_means_that_the_chain_waits, earlier_incarnation_does_not_serve,
            joiner_does_not_count, lost_leader_is_degraded, cluster_without_chains_is_not_healthy,
            masters_and_nodes_are_found_by_their_ids, damage_is_repaired_or_says_who_has_to_act)

@@ -22,6 +22,7 @@
 #include "tools/catena/admin/stop.h"
 #include "tools/catena/common/commands.h"
 #include "tools/shared/cluster_view.h"
+#include "tools/shared/drain_view.h"
 #include "tools/shared/host_change.h"
 #include "tools/shared/json.h"
 
@@ -240,6 +241,17 @@ static bool is_in_use(struct cli *cli, uint32_t id)
     return is_in_use;
 }
 
+static void warn_about_floor(struct cli *cli)
+{
+    struct catena_cluster *cluster = NULL;
+    struct text warning = {0};
+    if (catena_cluster_get(cli->client, &cluster) == CATENA_OK &&
+        view_floor_warning(cluster, &warning))
+        cli_warn(cli, "%s", text_cstr(&warning));
+    text_release(&warning);
+    catena_cluster_free(cluster);
+}
+
 static enum cli_exit run_node_remove(struct cli *cli)
 {
     uint32_t node = 0;
@@ -254,7 +266,10 @@ static enum cli_exit run_node_remove(struct cli *cli)
             node, node);
     if (exit != CLI_OK)
         return exit;
-    return finish(cli, catena_admin_node_remove(cli->client, node), (struct named){.node = node});
+    enum catena_status status = catena_admin_node_remove(cli->client, node);
+    if (status == CATENA_OK)
+        warn_about_floor(cli);
+    return finish(cli, status, (struct named){.node = node});
 }
 
 /* Starts maintenance on all the nodes, or with 0 seconds a drain. */

@@ -16,6 +16,7 @@
 #include "tools/catena/common/name.h"
 #include "tools/catena/common/protection.h"
 #include "tools/shared/cluster_view.h"
+#include "tools/shared/drain_view.h"
 #include "tools/shared/status_document.h"
 
 enum { STATUS_CHAINS, STATUS_CHECK, STATUS_GROUPS };
@@ -105,6 +106,17 @@ static void print_drain(const struct catena_cluster *cluster, const struct caten
         (void)printf("  drained: catena admin node-remove %" PRIu32, drain->node);
 }
 
+static void print_write_floor(const struct catena_cluster *cluster)
+{
+    struct text warning = {0};
+    if (cluster->write_floor > 1 && cluster->chain_count > 0)
+        (void)printf("writes   need %" PRIu32 " of %" PRIu32 " replicas (write-floor)\n",
+                     cluster->write_floor, cluster->chains[0].replicas);
+    if (view_floor_warning(cluster, &warning))
+        (void)printf("         %s\n", text_cstr(&warning));
+    text_release(&warning);
+}
+
 static void print_text(const struct cli *cli, const struct catena_cluster *cluster,
                        const char *plain_clients)
 {
@@ -116,9 +128,7 @@ static void print_text(const struct cli *cli, const struct catena_cluster *clust
     bool has_text = cluster->features_text != NULL && cluster->features_text[0] != '\0';
     (void)printf("features level %" PRIu32 "%s%s\n", cluster->features, has_text ? "; " : "",
                  has_text ? cluster->features_text : "");
-    if (cluster->write_floor > 1 && cluster->chain_count > 0)
-        (void)printf("writes   need %" PRIu32 " of %" PRIu32 " replicas (write-floor)\n",
-                     cluster->write_floor, cluster->chains[0].replicas);
+    print_write_floor(cluster);
     protection_print_time(cluster->time_ms);
     if (cluster->tls_only)
         (void)printf("tls      only: plaintext connections are refused\n");
