@@ -1,6 +1,8 @@
 #include "tools/catena/common/cli.h"
 
 #include <errno.h>
+#include <fcntl.h>
+#include <poll.h>
 #include <signal.h>
 #include <stdarg.h>
 #include <stdatomic.h>
@@ -9,8 +11,11 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/system/clock.h"
 #include "tools/catena/common/server_socket.h"
 #include "tools/shared/json.h"
+
+enum { NEW_CERTIFICATE_MS = 10000, ASK_AGAIN_MS = 100 };
 
 void *cli_realloc(void *old, size_t bytes)
 {
@@ -284,8 +289,37 @@ const char *cli_value(const struct cli *cli, const char *name)
     return NULL;
 }
 
-static enum cli_exit use_server(struct cli *cli, const struct text *report)
+/* 0 if the certificate that the server names can be read, or is not needed; else the errno. */
+static int certificate_problem(const struct text *report)
 {
+    const char *path = server_report_get(report, "certificate");
+    char byte;
+    if (getenv("CATENA_CERTIFICATE") != NULL || path == NULL || path[0] == '\0')
+        return 0;
+    int fd = open(path, O_RDONLY | O_CLOEXEC);
+    int problem = fd < 0 || read(fd, &byte, 1) < 0 ? errno : 0;
+    if (fd >= 0)
+        (void)close(fd);
+    return problem;
+}
+
+/* When the disk with the certificate fails, the server issues one on another disk. */
+static enum server_search ask_server(const struct cli *cli, struct text *report, int *ret_problem)
+{
+    bool is_hurried = cli->timeout_ms != 0 && cli->timeout_ms < NEW_CERTIFICATE_MS;
+    uint64_t deadline_us =
+        clock_deadline_us((is_hurried ? cli->timeout_ms : NEW_CERTIFICATE_MS) * UINT64_C(1000));
+    for (;; (void)poll(NULL, 0, ASK_AGAIN_MS)) {
+        enum server_search search = server_socket_ask(report);
+        *ret_problem = search == SERVER_FOUND ? certificate_problem(report) : 0;
+        if (*ret_problem == 0 || *ret_problem == EACCES || clock_monotonic_us() >= deadline_us)
+            return search;
+    }
+}
+
+static enum cli_exit use_server(struct cli *cli, const struct text *report, int problem)
+{
+    const char *unready = server_report_get(report, "ready");
     const char *masters = server_report_get(report, "masters");
     const char *certificate = server_report_get(report, "certificate");
     const char *warning = server_report_get(report, "warning");
@@ -294,11 +328,18 @@ static enum cli_exit use_server(struct cli *cli, const struct text *report)
     if (masters == NULL || masters[0] == '\0' || certificate == NULL)
         return cli_error(cli, CLI_UNREACHABLE,
                          "the server on this host has no cluster yet: catena health says why");
-    if (getenv("CATENA_CERTIFICATE") == NULL && access(certificate, R_OK) != 0 && errno == EACCES)
+    if (problem == EACCES)
         return cli_error(cli, CLI_FAILED,
                          "cannot read %s: run this command as the server's user or as root, or "
                          "use --certificate",
                          certificate);
+    if (problem != 0 && unready != NULL && unready[0] != '\0')
+        return cli_error(cli, CLI_UNREACHABLE, "the server on this host is not ready: %s", unready);
+    if (problem != 0)
+        return cli_error(cli, CLI_FAILED,
+                         "cannot read %s (%s): check that disk, and run this command on another "
+                         "host or with --certificate",
+                         certificate, strerror(problem));
     if (setenv("CATENA_MASTERS", masters, 1) != 0 ||
         setenv("CATENA_CERTIFICATE", certificate, 0) != 0)
         return cli_error(cli, CLI_FAILED, "out of memory");
@@ -313,9 +354,10 @@ enum cli_exit cli_find_server(struct cli *cli)
     if (cli->masters != NULL && cli->masters[0] != '\0')
         return CLI_OK;
     text_init(&report);
-    enum server_search search = server_socket_ask(&report);
+    int problem = 0;
+    enum server_search search = ask_server(cli, &report, &problem);
     if (search == SERVER_FOUND)
-        exit = use_server(cli, &report);
+        exit = use_server(cli, &report, problem);
     else if (search == SERVER_UNUSABLE)
         exit = cli_error(cli, CLI_UNREACHABLE, "%s", text_cstr(&report));
     text_release(&report);

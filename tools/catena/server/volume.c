@@ -2,6 +2,7 @@
 
 #include <dirent.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -379,13 +380,23 @@ static bool works(const char *directory, bool is_suspect, struct text *why)
     return check_access(directory, why) && (!is_suspect || try_write(directory, true, why));
 }
 
+/* Idle processes do not notice that their file system has shut down, and access() does not. */
+static bool refuses_opening(const char *directory)
+{
+    char path[PATH_MAX];
+    int fd = open(path_in(directory, "volume", path), O_RDONLY | O_CLOEXEC);
+    if (fd >= 0)
+        (void)close(fd);
+    return fd < 0 && errno == EIO;
+}
+
 bool volume_still_works(const struct volume *volume, bool is_suspect, struct text *why)
 {
     const char *values = volume->values_directory;
     if (!volume_is_in_place(volume))
         return fail_because(why, "%s was unmounted or moved while it was in use: mount its disk",
                             volume->directory);
-    if (!works(volume->directory, is_suspect, why))
+    if (!works(volume->directory, is_suspect || refuses_opening(volume->directory), why))
         return false;
     return values == NULL || works(values, is_suspect && contains(values, "values/owner"), why);
 }
