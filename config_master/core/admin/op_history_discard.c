@@ -99,9 +99,11 @@ void cm_lost_fragments_status(const struct cm_core *core, struct wire_message *m
     message->u.admin_reply.lost_fragments = items;
     message->u.admin_reply.lost_fragments_count = count;
     char notice[160];
-    cm_notice_add(message,
-                  text_format(notice, sizeof notice,
-                              "Fragments of objects that chain-restart-from lost take %llu MiB; "
-                              "see `catena admin set-aside`.",
-                              (unsigned long long)((total + 1048575) / 1048576)));
+    cm_notice_add(
+        message,
+        text_format(
+            notice, sizeof notice,
+            "Fragments of objects that a restore or chain restart may have lost take %llu MiB; "
+            "see `catena admin set-aside`.",
+            (unsigned long long)((total + 1048575) / 1048576)));
 }

@@ -24,9 +24,10 @@ static bool is_free(const struct cm_state *state, const struct cm_node *node,
                          "node %u is not empty yet: %u chains are to move; see `catena status`",
                          node->id, count);
     else if (count > 0)
-        cm_answer_refuse(answer, ERR_BUSY,
-                         "node %u holds a replica that chain %u (of %u) still needs", node->id,
-                         chain, count);
+        cm_answer_refuse(
+            answer, ERR_BUSY,
+            "node %u holds a replica that chain %u (of %u) still needs; see `catena status`",
+            node->id, chain, count);
     else if (slots > 0)
         cm_answer_refuse(
             answer, ERR_BUSY,
@@ -47,10 +48,11 @@ static bool refuse_if_needed(struct cm_core *core, struct cm_request *request,
     struct text why = {0};
     cm_blocker_print(&blocker, &why);
     cm_request_reply(core, request, ERR_BUSY, 0, 0,
-                     "node %u may have the only copy of some data, because %s: start any node that "
-                     "is down, and see `catena status`. To give it up, stop it and run catena "
-                     "admin node-undrain %u first",
-                     node->id, text_cstr(&why), node->id);
+                     "node %u may have the only copy of some data, because %s: start %s node that "
+                     "is down, see `catena status`, and remove it while it runs. To give it up, "
+                     "stop it and run catena admin node-undrain %u first",
+                     node->id, text_cstr(&why),
+                     cm_is_alive(core, node->id) ? "any" : "it and any other", node->id);
     text_release(&why);
     return true;
 }
@@ -74,10 +76,11 @@ void cm_op_node_remove(struct cm_core *core, struct cm_request *request)
     const struct cm_live *live = cm_live(core, node->id);
     if (cm_is_alive(core, node->id) && live != NULL &&
         live->set_aside.waiting + live->set_aside.undecided > 0) {
-        cm_request_reply(core, request, ERR_INVALID, 0, 0,
-                         "node %u has objects that a chain restart lost; run catena admin recover "
-                         "first, or discard them: catena admin set-aside",
-                         node->id);
+        cm_request_reply(
+            core, request, ERR_INVALID, 0, 0,
+            "node %u has objects that a restore or chain restart lost; run catena admin recover "
+            "first, or discard them: catena admin set-aside",
+            node->id);
         return;
     }
     /* An answer from the log would be given to each repetition; this one is asked for again. */

@@ -198,10 +198,12 @@ void cm_rescue_print(const struct cm_core *core, struct text *text)
 {
     if (!core->is_leader)
         return;
-    print_nodes(core, text, is_undecided,
-                "objects that chain-restart-from lost are set aside; run catena admin recover");
+    print_nodes(
+        core, text, is_undecided,
+        "objects that a restore or chain restart lost are set aside; run catena admin recover");
     print_nodes(core, text, is_waiting,
-                "copies that are newer than a chain restart are being set aside; see catena admin "
+                "copies that are newer than a restore or chain restart are being set aside; see "
+                "catena admin "
                 "set-aside");
     print_nodes(core, text, lacks_space,
                 "a stale copy cannot be split or set aside, and its chain waits; free disk space");

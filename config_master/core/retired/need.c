@@ -255,12 +255,10 @@ struct cm_blocker cm_retired_blocker(const struct cm_core *core, const struct cm
 void cm_blocker_print(const struct cm_blocker *blocker, struct text *text)
 {
     if (blocker->kind == WIRE_RETIRED_SET_ASIDE) {
-        if (blocker->need == CM_NEED_REPORTS)
-            text_append(text,
-                        "it has not reported whether it has objects that a chain restart lost");
-        else
-            text_append(text,
-                        "it has objects that a chain restart lost (`catena admin set-aside`)");
+        bool is_known = blocker->need != CM_NEED_REPORTS;
+        text_append(text, "it has %sobjects that a restore or chain restart lost%s",
+                    is_known ? "" : "not told this leader whether it has ",
+                    is_known ? " (`catena admin set-aside`)" : "");
         return;
     }
     bool is_group = blocker->kind == WIRE_RETIRED_SLOT;

@@ -65,9 +65,11 @@ def host_with_the_same_name():
     c.read_back()
 
 
-def remove(host, gone, status, successor):
+def remove(host, gone, status, successor, is_dead=False):
     for node in ids(status, "nodes", gone):
         host.run("remove-node", NODE=node)
+    if not is_dead:
+        gone.stop()
     (master,) = ids(status, "masters", gone)
     host.run("remove-master", MASTER=master)
     until("the new host has a master", lambda: ids(host.status(), "masters", successor))
@@ -84,18 +86,43 @@ def dead_host_with_another_name():
     d = peer("d", DISKS)
     d.serve(f"catena server --peers a,b,d {' '.join(DISKS)}")
     d.wait()
-    remove(a, c, status, d)
+    remove(a, c, status, d, is_dead=True)
+
+
+def replace_by_drain(host, gone):
+    d = peer("d", DISKS)
+    start(d)
+    d.wait("replicated")
+    assert "cannot finish" not in host.run("drain-host")
+    remove(host, gone, host.status(), d)
 
 
 def drained_host():
     a, _, c = three_hosts()
-    d = peer("d", DISKS)
-    start(d)
-    d.wait("replicated")
-    a.run("drain-host")
-    status = a.status()
-    c.stop()
-    remove(a, c, status, d)
+    replace_by_drain(a, c)
+
+
+def drained_host_after_a_restore():
+    """The restore gives up a node, so it restarts chains. It also makes the host that leaves the leader."""
+    hosts = a, b, c = three_hosts()
+    a.sh("catena admin bucket-coding photos 2+1 --after 0 --wait")
+    c.sh("catena admin backup ~/masters.backup")
+    lost = int(a.sh("sed -n 's/^id=//p' /mnt/disk1/node/identity"))
+    for host in hosts:
+        host.crash()
+        host.run("move-master", page="docs/guides/backup.md")
+    a.replace_disk("/mnt/disk1")
+    c.serve(f"catena server --peers a,b,c --restore ~/masters.backup --master-option without={lost} {' '.join(DISKS)}")
+    until("the restore waits", lambda: "event=restoring" in c.log())
+    start(a)
+    until("a waits for the masters", lambda: "server_waiting" in a.log() and "the masters" in a.log())
+    assert "--restore" not in a.sh("catena health", status=1)
+    start(b)
+    until("the restore is confirmed", lambda: c.succeeds("catena admin restore-confirm --yes"))
+    for host in hosts:
+        host.wait("replicated")
+    assert "chain-restart-from" not in a.sh("catena status")
+    replace_by_drain(a, c)
 
 
 def second_cluster():
@@ -149,6 +176,7 @@ main(
     host_with_the_same_name,
     dead_host_with_another_name,
     drained_host,
+    drained_host_after_a_restore,
     second_cluster,
     leaked_authority,
 )

@@ -226,7 +226,7 @@ static void change_masters(struct peers *peers, struct catena_client *client,
 static void remove_replaced_nodes(struct peers *peers, struct catena_client *client,
                                   const struct membership_facts *facts)
 {
-    char refusal[512] = "";
+    char refusal[1024] = "";
     if (peers->options->lacks_disks || clock_boot_us() < peers->removals_due_us)
         return;
     for (size_t i = facts->view->node_count; i-- > 0;) {
@@ -347,6 +347,22 @@ static bool lacks_own_master(const struct peers *peers)
            strstr(peers->state.masters, peer_address(&self, PEERS_PORT_MASTER, address)) != NULL;
 }
 
+/* Any other master would answer, even without a quorum. So one that runs and does not is starting
+ * or being restored, and a second restore would only be refused. */
+static void explain_silent_masters(const struct peers *peers, struct text *why)
+{
+    const struct greeting *other = founding_find_master(&peers->survey, &peers->state.cluster);
+    text_append(why, "the masters");
+    if (!lacks_own_master(peers))
+        return;
+    if (other != NULL)
+        text_append(why, ". The master on %s is starting or being restored: see the log there",
+                    other->state.name);
+    else
+        text_append(why, ". This host's master is missing: mount its disk, or use --restore or "
+                         "--rebuild-masters if most masters are lost");
+}
+
 enum peers_outcome peers_step(struct peers *peers, struct catena_client *client,
                               const struct catena_cluster *view, struct peers_plan *plan,
                               struct text *why)
@@ -365,11 +381,8 @@ enum peers_outcome peers_step(struct peers *peers, struct catena_client *client,
         text_append(why, "an operator: %s", text_cstr(&peers->warning));
     else if (view != NULL)
         outcome = reconcile(peers, client, view, why);
-    else if (lacks_own_master(peers))
-        text_append(why, "the masters. This host's master is missing: mount its disk, or use "
-                         "--restore or --rebuild-masters if most masters are lost");
     else
-        text_append(why, "the masters");
+        explain_silent_masters(peers, why);
     if (view == NULL && peers->is_master_corrupt) {
         text_append(why, ". ");
         host_master_advise(peers->options, why);

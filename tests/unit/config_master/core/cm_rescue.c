@@ -79,6 +79,9 @@ START_TEST(a_lost_history_is_discarded_by_a_record_that_names_its_restart)
     world_run(&world, 200000);
     struct wire_lost_fragments lost = listed_fragments(conn);
     ck_assert(lost.bytes == 3000 && !lost.is_discarded);
+    /* A restore records restarts too, so the notice must not name only the command. */
+    struct slice notices = world.last_reply.u.admin_reply.notices;
+    ck_assert_ptr_nonnull(memmem(notices.data, notices.length, "a restore or", 12));
     ck_assert_int_eq(discard_history(conn, UINT64_C(1) << 32, lost.epoch), ERR_NOT_FOUND);
     ck_assert_int_eq(discard_history(conn, 0, lost.epoch - 1), ERR_CONDITION);
     ck_assert_uint_eq(cm_core_state(world.core)->deletions.count, 0);

@@ -391,7 +391,7 @@ START_TEST(a_set_aside_copy_keeps_a_drain_open_also_when_the_node_is_stopped)
     ck_assert_int_eq(remove_node(), ERR_INVALID);
     lose(DRAINED);
     ck_assert_int_eq(remove_node(), ERR_BUSY);
-    expect(reply_text(), "it has objects that a chain restart lost");
+    expect(reply_text(), "it has objects that a restore or chain restart lost");
     world.on_beat = NULL;
     world_restart(&world, DRAINED);
     run_s(2);
@@ -438,7 +438,7 @@ START_TEST(a_drain_ends_only_when_the_node_has_seen_every_chain_restart)
     restart_a_chain_without_the_node();
     ck_assert_int_eq(remove_node(), ERR_BUSY);
     ck_assert_uint_gt(status()->drains->chains, 0);
-    expect(notices(), "objects that a chain restart lost: keep its disk, and start it");
+    expect(notices(), "objects that a restore or chain restart lost: keep its disk, and start it");
     world.on_beat = has_no_map;
     world_restart(&world, DRAINED);
     run_s(2);
@@ -467,7 +467,7 @@ START_TEST(a_new_leader_does_not_take_a_stopped_node_to_have_no_set_aside_copy)
     world_become_leader(&world);
     run_s(5);
     ck_assert_int_eq(remove_node(), ERR_BUSY);
-    expect(reply_text(), "objects that a chain restart lost");
+    expect(reply_text(), "objects that a restore or chain restart lost: start it and any other");
     ck_assert_int_eq(admin(WIRE_ADMIN_NODE_DRAIN, DRAINED, WIRE_DRAIN_END, ""), ERR_OK);
     ck_assert_int_eq(remove_node(), ERR_OK);
     buf_unref(bytes);
