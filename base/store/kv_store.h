@@ -62,6 +62,10 @@ struct kv_store_family {
     /* With short_lived: kv_batch_name_heir is honoured for heirs in families with head_bytes. No
      * value may begin with 0xfe or 0xff. */
     bool has_heirs;
+    /* The key prefixes of a few small records without which the others are of no use, up to a NULL.
+     * A store with a journal keeps a second copy of those records, from which a rebuild restores
+     * what a damaged SST file has lost. Only with often_replaced. NULL: the family has none. */
+    const char *const *vital;
 };
 
 struct kv_store_options {

@@ -32,6 +32,7 @@ static enum kv_journal_policy policy_of(const struct kv_store_family *family)
             (family->external_min_bytes > 0) <=
         1);
     PRE(!family->often_replaced || !family->single_deletes);
+    PRE(family->vital == NULL || family->often_replaced);
     if (family->short_lived)
         return KV_JOURNAL_SHORT_LIVED;
     if (family->often_replaced)
@@ -57,6 +58,7 @@ static enum err open_database(struct kv_store *store, const struct kv_store_opti
             .single_deletes = family->single_deletes,
         };
         journal.policies[i] = policy_of(family);
+        journal.vital[i] = family->vital;
     }
     struct kv_rocksdb_options db = {
         .directory = options->directory,

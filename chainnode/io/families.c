@@ -23,6 +23,11 @@ enum {
 /* Of the memory for write buffers, in hundredths; the families that are missing here are small. */
 enum { SHARE_OBJECTS = 20, SHARE_CHUNKS = 14, SHARE_PENDING = 54, SHARE_SESSIONS = 6 };
 
+/* The records of META that neither a scan nor the masters can give back (R136): set-aside copies,
+ * and each replica's state, corrupt chunks, gaps, lineage, checksum and doubts; the generation of
+ * the masters. */
+static const char *const vital[] = {"a/", "c/", "d/", "g/", "l/", "m/f", "s/", "u/", NULL};
+
 static uint64_t share(uint64_t write_buffer_bytes, uint64_t hundredths)
 {
     uint64_t bytes = write_buffer_bytes / BUFFERS_PER_FAMILY * hundredths / 100;
@@ -38,6 +43,7 @@ void families_layout(const char *directory, uint64_t cache_bytes, uint64_t write
     const struct kv_store_family families[CN_FAMILY_COUNT] = {
         [CN_FAMILY_META] = {.name = "meta",
                             .holds_counts = true,
+                            .vital = vital,
                             .often_replaced = true,
                             .write_buffer_bytes = SMALL_BUFFER_BYTES,
                             .place_key_bytes = STATE_KEY_BYTES},

@@ -157,14 +157,16 @@ static bool has_only_replica(const struct node *node)
     return node->chain_count == 0;
 }
 
-/* A pass has found corrupt blocks that no chain's walk meets. If they may hold what a start needs,
- * the only replica of a chain keeps running, so that its objects can still be copied. */
+/* A pass has found corrupt blocks that no chain's walk meets. If they may hold the only copy of
+ * what a start needs, the only replica of a chain keeps running, so that its objects can be copied.
+ */
 static void step_unreadable_tables(struct node *node)
 {
     uint32_t families = verifier_take_unreadable(node->verifier);
     uint32_t for_start = UINT32_C(1) << CN_FAMILY_META;
     if (families != 0 && node->can_rebuild && !node->is_halted &&
-        ((families & for_start) == 0 || !has_only_replica(node)))
+        ((families & for_start) == 0 || !has_only_replica(node) ||
+         rebuild_keeps_states(node->settings->own.directory)))
         node_look_for_bad_tables(node);
 }
 

@@ -66,6 +66,13 @@ static bool read_order(const char *directory, struct recovery *recovery)
 
 /* ---- rebuilding ---- */
 
+bool rebuild_keeps_states(const char *directory)
+{
+    struct families families;
+    families_layout(directory, 0, 0, &families);
+    return kv_rebuild_can_restore_vital(families.path);
+}
+
 /* ERR_NOT_FOUND: it is only a probe, and has found no reason. */
 static enum err write_anew(struct recovery *recovery, const struct kv_store_options *options,
                            bool is_probe)

@@ -22,6 +22,9 @@
  * Without any, the attempt finds out which chains have some. */
 enum err rebuild_order(const char *directory, const struct rebuild_chain *chains, uint32_t count);
 
+/* Whether a rebuild would keep the states of the replicas if an SST file has lost them (R136). */
+bool rebuild_keeps_states(const char *directory);
+
 enum rebuild_cause {
     REBUILD_IF_DUE, /* there is an order, or the manifest is damaged */
     /* The same, or if records are lost that no repair brings back: the core has stopped lately at a

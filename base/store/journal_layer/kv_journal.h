@@ -39,7 +39,8 @@ enum kv_journal_policy {
 
 struct kv_journal_options {
     enum kv_journal_policy policies[KV_FAMILIES_MAX];
-    const struct journal_system *system; /* NULL = the kernel */
+    const char *const *vital[KV_FAMILIES_MAX]; /* as in kv_store_family */
+    const struct journal_system *system;       /* NULL = the kernel */
 };
 
 /* Before the database is opened. Adapts `db_options` if the store has a journal, and takes this

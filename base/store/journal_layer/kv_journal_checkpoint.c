@@ -1,6 +1,7 @@
 /* Checkpoints: RocksDB flushes what the journal has, and a new segment begins. */
 #include "base/contract.h"
 #include "base/store/journal_layer/kv_journal_internal.h"
+#include "base/store/journal_layer/kv_vital.h"
 #include "base/store/rocksdb/kv_witness.h"
 #include "base/store/space/kv_headroom.h"
 #include "base/store/space/kv_space.h"
@@ -24,7 +25,7 @@ uint64_t kv_journal_segment_bytes(const struct kv_journal *journal)
     return bytes < SEGMENT_BYTES_MIN ? SEGMENT_BYTES_MIN : bytes;
 }
 
-enum err kv_journal_begin_segment(struct kv_journal *journal, uint64_t oldest)
+static enum err begin_segment(struct kv_journal *journal, uint64_t oldest)
 {
     PRE(kv_held_bytes(journal->held) == 0);
     /* Segments are about to go. The journal has the writes of every flush that is listed later. */
@@ -52,6 +53,30 @@ enum err kv_journal_begin_segment(struct kv_journal *journal, uint64_t oldest)
     uint64_t segment_bytes = kv_journal_segment_bytes(journal);
     journal->checkpoint_at = journal_written_bytes(journal->log) +
                              (err == ERR_OK ? segment_bytes : segment_bytes / AGAIN_SHARE);
+    return err;
+}
+
+/* The vital records are read first: if a corrupt block hides some, the last segment has to stay the
+ * newest, or the rebuild could not use their copy. A journal that is not valid yet gets no copy,
+ * because another attempt would give its segment the same number. */
+enum err kv_journal_begin_segment(struct kv_journal *journal, uint64_t oldest)
+{
+    struct kv_rocksdb_batch vital;
+    bool has_vital = false;
+    enum err err = ERR_OK;
+    kv_rocksdb_batch_init(&vital, journal->db);
+    for (unsigned i = 0; i < KV_FAMILIES_MAX && (journal->is_on_disk || is_active(journal)); i++)
+        for (const char *const *prefix = journal->options.vital[i];
+             prefix != NULL && *prefix != NULL && err == ERR_OK; prefix++) {
+            has_vital = true;
+            err = kv_vital_collect(&vital, i, *prefix);
+        }
+    if (err == ERR_OK)
+        err = begin_segment(journal, oldest);
+    if (err == ERR_OK && has_vital)
+        kv_vital_write(kv_rocksdb_directory(journal->db), journal_segment(journal->log),
+                       kv_rocksdb_batch_encoded(&vital));
+    kv_rocksdb_batch_release(&vital);
     return err;
 }
 

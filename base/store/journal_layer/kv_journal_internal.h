@@ -129,7 +129,8 @@ enum err kv_journal_replay(struct kv_journal *journal, const char *directory,
 
 /* What a segment should hold. */
 uint64_t kv_journal_segment_bytes(const struct kv_journal *journal);
-/* Begins a new segment with the records in memory; see journal_begin. */
+/* Begins a new segment with the records in memory, and copies the vital ones (kv_vital.h). Errors
+ * as journal_begin, or ERR_CORRUPT and ERR_IO from reading those: then nothing has changed. */
 enum err kv_journal_begin_segment(struct kv_journal *journal, uint64_t oldest);
 
 #endif

@@ -121,7 +121,9 @@ static enum err go_on(struct kv_journal *journal, const char *directory,
     make_log(journal, directory, end);
     err = kv_journal_begin_segment(journal, 0);
     journal->needed = journal_segment(journal->log);
-    if (err != ERR_OK && ret_text != NULL)
+    if (err == ERR_CORRUPT && ret_text != NULL)
+        text_format(ret_text, text_size, "records that a start needs cannot be read");
+    else if (err != ERR_OK && ret_text != NULL)
         text_format(ret_text, text_size, "cannot write the WAL in %.200s: %s", directory,
                     err_text(err));
     return err;

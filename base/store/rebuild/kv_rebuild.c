@@ -5,6 +5,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/store/journal_layer/kv_vital.h"
 #include "base/store/kv_store_internal.h"
 #include "base/store/recover/kv_mend_wal.h"
 #include "base/store/recover/kv_recover.h"
@@ -77,6 +78,55 @@ enum err kv_rebuild_is_due(const char *directory, bool *ret_is_due, char *ret_te
     return err;
 }
 
+/* A key that the journal has is current. Any other has not changed since the copy was made. */
+static enum err put_vital(struct kv_rebuild *rebuild, struct slice copy, char *ret_text,
+                          size_t text_size)
+{
+    struct kv_batch *batch = kv_batch_new();
+    struct kv_rocksdb_op op;
+    bool is_corrupt = false;
+    enum err err = ERR_OK;
+    for (size_t at = 0; err == ERR_OK && kv_rocksdb_decode_op(rebuild->recover->store->db, copy,
+                                                              &at, &op, &is_corrupt);) {
+        err = kv_recover_check(rebuild->recover, op.family, op.key);
+        if (err == ERR_CORRUPT) {
+            kv_batch_put(batch, op.family, op.key, op.value, NULL);
+            err = ERR_OK;
+        }
+    }
+    rebuild->recover->assembly.losses.lacks_vital = is_corrupt;
+    if (err == ERR_OK && batch->count > 0)
+        err = kv_rebuild_write(rebuild, batch, ret_text, text_size);
+    kv_batch_free(batch);
+    return err;
+}
+
+/* An older record that shows where a lost one was may have been deleted, so those go first. */
+static enum err restore_vital(struct kv_rebuild *rebuild, char *ret_text, size_t text_size)
+{
+    const struct kv_store_options *options = &rebuild->recover->assembly.options;
+    struct kv_losses *losses = &rebuild->recover->assembly.losses;
+    struct buf *copy =
+        losses->has_lost_writes || losses->is_guess ? NULL : kv_vital_read(rebuild->directory);
+    enum err err = ERR_OK;
+    for (unsigned i = 0; i < options->family_count; i++)
+        for (const char *const *prefix = options->families[i].vital;
+             prefix != NULL && *prefix != NULL && err == ERR_OK; prefix++) {
+            uint8_t end[KV_VITAL_PREFIX_BYTES];
+            struct slice from = slice_of_text(*prefix);
+            struct slice to = kv_vital_end(*prefix, end);
+            if (!kv_losses_meet(losses, i, from, to))
+                continue;
+            losses->lacks_vital = true;
+            if (copy != NULL)
+                err = kv_rebuild_erase_outdated(rebuild, i, from, to, ret_text, text_size);
+        }
+    if (err == ERR_OK && copy != NULL && losses->lacks_vital)
+        err = put_vital(rebuild, buf_slice(copy), ret_text, text_size);
+    buf_unref(copy);
+    return err;
+}
+
 enum err kv_rebuild_begin(const struct kv_store_options *options, struct kv_rebuild **ret_rebuild,
                           char *ret_text, size_t text_size)
 {
@@ -87,10 +137,23 @@ enum err kv_rebuild_begin(const struct kv_store_options *options, struct kv_rebu
     enum err err = kv_recover_open_writable(options, path, &recover, ret_text, text_size);
     if (err != ERR_OK)
         return err;
-    struct kv_rebuild *rebuild = *ret_rebuild = mem_calloc(1, sizeof *rebuild);
+    struct kv_rebuild *rebuild = mem_calloc(1, sizeof *rebuild);
     rebuild->recover = recover;
     text_format(rebuild->directory, sizeof rebuild->directory, "%s", options->directory);
-    return ERR_OK;
+    err = restore_vital(rebuild, ret_text, text_size);
+    if (err == ERR_OK)
+        *ret_rebuild = rebuild;
+    else
+        kv_rebuild_abandon(rebuild);
+    return err;
+}
+
+bool kv_rebuild_can_restore_vital(const char *directory)
+{
+    struct buf *copy = kv_vital_read(directory);
+    bool has_copy = copy != NULL;
+    buf_unref(copy);
+    return has_copy;
 }
 
 const struct kv_losses *kv_rebuild_losses(const struct kv_rebuild *rebuild)

@@ -25,7 +25,11 @@ struct kv_rebuild;
 enum err kv_rebuild_is_due(const char *directory, bool *ret_is_due, char *ret_text,
                            size_t text_size);
 
-/* Reads all SST files. Options and errors are those of kv_recover_open. */
+/* Whether the store has a usable copy of its vital records (kv_store_family). It may be open. */
+bool kv_rebuild_can_restore_vital(const char *directory);
+
+/* Reads all SST files, and restores the vital records that they have lost. Options and errors are
+ * those of kv_recover_open. */
 enum err kv_rebuild_begin(const struct kv_store_options *options, struct kv_rebuild **ret_rebuild,
                           char *ret_text, size_t text_size);
 const struct kv_losses *kv_rebuild_losses(const struct kv_rebuild *rebuild);

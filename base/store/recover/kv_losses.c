@@ -49,3 +49,14 @@ void kv_losses_release(struct kv_losses *losses)
     }
     mem_free(losses->ranges);
 }
+
+bool kv_losses_meet(const struct kv_losses *losses, unsigned family, struct slice from,
+                    struct slice to)
+{
+    for (size_t i = 0; i < losses->range_count; i++)
+        if (losses->ranges[i].family == family &&
+            slice_compare(to, buf_slice(losses->ranges[i].from)) > 0 &&
+            slice_compare(from, buf_slice(losses->ranges[i].to)) < 0)
+            return true;
+    return false;
+}

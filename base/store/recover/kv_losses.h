@@ -29,12 +29,18 @@ struct kv_losses {
     bool is_guess;
     /* A crash explains the guess: only the manifest's end is amiss, and no listed file is gone. */
     bool may_be_torn;
+    /* Vital records (kv_store_family) may be lost, and their copy is of no use. Only a rebuild sets
+     * this. Otherwise it has restored them, although they still lie in the ranges. */
+    bool lacks_vital;
     /* The first damage that was found, also if it has cost nothing. Empty: the store is intact. */
     char text[KV_LOSSES_TEXT_BYTES];
 };
 
 /* Takes the range's references. */
 void kv_losses_add(struct kv_losses *losses, struct kv_lost_range range);
+/* Whether a lost range has a key of [from, to). */
+bool kv_losses_meet(const struct kv_losses *losses, unsigned family, struct slice from,
+                    struct slice to);
 /* Sets the text, unless there is one. */
 void kv_losses_note(struct kv_losses *losses, const char *file, const char *what);
 void kv_losses_release(struct kv_losses *losses);

@@ -28,20 +28,17 @@ struct replica {
 
 /* ---- the losses ---- */
 
-/* The keys from 0xff on are the store's own. */
-static bool is_of_meta(const struct kv_lost_range *range)
-{
-    return range->family == CN_FAMILY_META &&
-           slice_compare(buf_slice(range->from), slice_of_text("\xff")) < 0;
-}
-
 /* Nothing tells which replicas are concerned, or how far they had come. */
 static bool is_unbounded(const struct kv_losses *losses)
 {
-    bool is_found = losses->has_lost_writes;
-    for (size_t i = 0; i < losses->range_count; i++)
-        is_found = is_found || is_of_meta(&losses->ranges[i]);
-    return is_found;
+    return losses->has_lost_writes || losses->lacks_vital;
+}
+
+/* The keys from 0xff on are the store's own. */
+static bool may_lack_meta(const struct kv_losses *losses)
+{
+    return losses->has_lost_writes ||
+           kv_losses_meet(losses, CN_FAMILY_META, slice_of(NULL, 0), slice_of_text("\xff"));
 }
 
 bool recovery_has_unsummed_losses(const struct kv_losses *losses)
@@ -311,6 +308,23 @@ static enum err mark_gaps(struct replica *replica)
     return err;
 }
 
+/* R46. A replica whose checksum names no counts computes them again. */
+static enum err forget_lost_counts(struct replica *replica)
+{
+    struct cn_key from = cn_key_count(replica->chain, 0);
+    struct cn_key to = cn_key_count(replica->chain + 1, 0);
+    struct cn_sum_row sum;
+    if (!kv_losses_meet(kv_rebuild_losses(replica->recovery->rebuild), CN_FAMILY_META,
+                        cn_key_slice(&from), cn_key_slice(&to)))
+        return ERR_OK;
+    enum err err = cn_sum_row_get(&replica->kv, replica->chain, &replica->state, &sum);
+    if (err != ERR_OK)
+        return err == ERR_NOT_FOUND ? ERR_OK : err;
+    sum.counts = 0;
+    cn_sum_row_put(replica->batch, replica->chain, &sum);
+    return erase(replica->recovery, CN_FAMILY_META, cn_key_slice(&from), cn_key_slice(&to));
+}
+
 /* R137. A retry whose outcome is lost would be applied again, so all sessions expire. */
 static enum err expire_sessions(struct replica *replica)
 {
@@ -405,6 +419,8 @@ static enum err mark_replica(struct replica *replica)
         err = expire_sessions(replica);
     if (err == ERR_OK && (may_lack_writes || (order != NULL && !order->is_kept)))
         return mark_incomplete(replica, &log);
+    if (err == ERR_OK)
+        err = forget_lost_counts(replica);
     return err == ERR_OK && replica->gaps.count > 0 ? mark_gaps(replica) : err;
 }
 
@@ -519,7 +535,7 @@ static enum err mark_copies(struct recovery *recovery)
 static bool may_lack_fragments(const struct kv_losses *losses)
 {
     struct cn_key first = cn_key_chain(CN_FRAGMENTS);
-    bool is_found = is_unbounded(losses) || losses->is_guess;
+    bool is_found = may_lack_meta(losses) || losses->is_guess;
     for (size_t i = 0; i < losses->range_count; i++)
         is_found =
             is_found || (losses->ranges[i].family == CN_FAMILY_CHUNKS &&
@@ -538,9 +554,9 @@ static enum err forget_summaries(struct recovery *recovery)
     if (may_lack_fragments(losses))
         err = erase(recovery, CN_FAMILY_META, cn_fragment_key_slice(&from),
                     cn_fragment_key_slice(&to));
-    if (err == ERR_OK && is_unbounded(losses))
+    if (err == ERR_OK && may_lack_meta(losses))
         err = erase(recovery, CN_FAMILY_META, slice_of_text("j/"), slice_of_text("k0"));
-    if (err == ERR_OK && is_unbounded(losses))
+    if (err == ERR_OK && may_lack_meta(losses))
         err = erase(recovery, CN_FAMILY_META, slice_of_text("m/v"), slice_of_text("m/w"));
     return err;
 }

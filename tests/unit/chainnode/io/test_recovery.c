@@ -161,6 +161,12 @@ static void lose(const char *family, unsigned n)
     ck_assert_int_eq(unlink(table_of(family, n, path)), 0);
 }
 
+static void lose_vital_copy(void)
+{
+    char path[PATH_BYTES];
+    ck_assert_int_eq(unlink(text_format(path, sizeof path, "%s/store/vital", directory)), 0);
+}
+
 static void corrupt(const char *name)
 {
     char path[PATH_BYTES];
@@ -543,6 +549,7 @@ START_TEST(a_replica_without_its_state_is_a_prefix_only_if_its_objects_are_spare
     lose("objects", 2);
     for (unsigned i = 0; i < 3; i++)
         lose("meta", 0);
+    lose_vital_copy();
     recover(REBUILD_ANYWAY);
     ck_assert(!is_prefix(0));
     ck_assert(is_prefix(1));
@@ -562,10 +569,111 @@ START_TEST(records_whose_entry_in_meta_is_lost_get_a_new_one)
     write_and_flush(batch);
     lose("meta", 3);
     lose("meta", 1);
+    lose_vital_copy();
     ck_assert_uint_eq(recover(REBUILD_ANYWAY).incomplete_count, CHAINS);
     expect(1, false, false, "xxxx");
     ck_assert_int_eq(cn_set_aside_stored_get(&kv, CN_SET_ASIDE_FIRST, &aside), ERR_OK);
     ck_assert(aside.copy.objects == 1 && aside.copy.flags == WIRE_COPY_INCOMPLETE);
+    tear_down();
+}
+END_TEST
+
+static void put_meta(struct cn_key key, bool is_there, bool flushes)
+{
+    struct kv_batch *batch = kv_batch_new();
+    if (is_there)
+        kv_batch_put(batch, CN_FAMILY_META, cn_key_slice(&key), slice_of_text("\1\1"), NULL);
+    else
+        kv_batch_delete(batch, CN_FAMILY_META, cn_key_slice(&key));
+    ck_assert_int_eq(kv_store_write(store, batch, true, NULL, 0), ERR_OK);
+    kv_batch_free(batch);
+    if (flushes)
+        ck_assert_int_eq(kv_store_flush(store, NULL, 0), ERR_OK);
+}
+
+/* Each file of META in turn: with the newest states, with a deletion, and with what that deletes.
+ * The start that meets the damage must leave the copy usable. */
+START_TEST(the_states_of_replicas_outlast_a_damaged_file)
+{
+    char path[PATH_BYTES];
+    for (unsigned i = 0; i < 2 * 5; i++) {
+        set_up();
+        put_meta(cn_key_gaps(0), true, true);
+        put_meta(cn_key_gaps(0), false, true);
+        kv_store_close(store);
+        store = NULL;
+        if (i % 2 == 0)
+            lose("meta", i / 2);
+        else
+            corrupt(strrchr(table_of("meta", i / 2, path), '/') + 1);
+        ck_assert_int_eq(try_to_open_store(), ERR_CORRUPT);
+        ck_assert_uint_eq(recover(REBUILD_ANYWAY).incomplete_count, 0);
+        expect(0, true, false, "xxxx");
+        expect(1, true, false, "xxxx");
+        ck_assert(state_of(0).committed.lsn == 2 && !is_prefix(0) && !is_prefix(1));
+        tear_down();
+    }
+}
+END_TEST
+
+START_TEST(the_wal_is_newer_than_the_copy_of_the_states)
+{
+    set_up();
+    put_meta(cn_key_gaps(0), true, true);
+    put_meta(cn_key_gaps(0), false, false);
+    put_meta(cn_key_gaps(1), true, false);
+    for (unsigned i = 0; i < 4; i++)
+        lose("meta", 0);
+    ck_assert_uint_eq(recover(REBUILD_ANYWAY).incomplete_count, 0);
+    expect(0, true, false, "xxxx");
+    expect(1, true, true, "xxxx");
+    tear_down();
+}
+END_TEST
+
+/* An older release, or a full disk, leaves the copy of an earlier segment behind. */
+START_TEST(an_outdated_or_corrupt_copy_of_the_states_is_not_used)
+{
+    char path[PATH_BYTES];
+    for (unsigned is_outdated = 0; is_outdated < 2; is_outdated++) {
+        struct buf *copy = NULL;
+        set_up();
+        text_format(path, sizeof path, "%s/store/vital", directory);
+        ck_assert_int_eq(file_read(path, MEMORY, &copy), ERR_OK);
+        if (is_outdated)
+            write_version(0, 0, KEYS, 3);
+        else
+            copy->data[copy->length - 1] ^= 1;
+        ck_assert_int_eq(file_write(path, buf_slice(copy)), ERR_OK);
+        buf_unref(copy);
+        lose("meta", 2 + is_outdated);
+        ck_assert_uint_eq(recover(REBUILD_ANYWAY).incomplete_count, CHAINS);
+        tear_down();
+    }
+}
+END_TEST
+
+/* No vital record is lost, so this needs no copy. */
+START_TEST(a_replica_whose_counts_are_lost_counts_again)
+{
+    set_up();
+    struct cn_state_row state = state_of(0);
+    struct cn_sum_row sum;
+    ck_assert_int_eq(cn_sum_row_get(&kv, 0, &state, &sum), ERR_OK);
+    sum.counts = 7;
+    struct kv_batch *batch = kv_batch_new();
+    cn_sum_row_put(batch, 0, &sum);
+    cn_count_row_put(batch, 0, 1, &(struct cn_count_row){.counts = 7, .rows = 1});
+    write_and_flush(batch);
+    batch = kv_batch_new();
+    cn_count_row_put(batch, 0, 1, &(struct cn_count_row){.counts = 7, .rows = KEYS});
+    write_and_flush(batch);
+    lose("meta", 4);
+    lose_vital_copy();
+    ck_assert_uint_eq(recover(REBUILD_ANYWAY).incomplete_count, 0);
+    ck_assert_int_eq(cn_sum_row_get(&kv, 0, &state, &sum), ERR_OK);
+    ck_assert(sum.counts == 0 && !has(CN_FAMILY_META, cn_key_count(0, 1)));
+    expect(0, true, false, "xxxx");
     tear_down();
 }
 END_TEST
@@ -621,5 +729,9 @@ SUITE_MAIN("recovery", a_guessed_list_of_files_counts_as_far_as_the_checksums_co
            a_replica_without_its_state_is_a_prefix_only_if_its_objects_are_spared,
            an_incomplete_replica_is_a_prefix_only_if_its_checksum_confirms_it,
            records_whose_entry_in_meta_is_lost_get_a_new_one,
+           the_states_of_replicas_outlast_a_damaged_file,
+           the_wal_is_newer_than_the_copy_of_the_states,
+           an_outdated_or_corrupt_copy_of_the_states_is_not_used,
+           a_replica_whose_counts_are_lost_counts_again,
            all_sessions_of_a_replica_expire_if_some_are_lost,
            an_incomplete_replica_may_have_leftovers_of_a_split_again)
