@@ -105,6 +105,7 @@ static void end_epoch(struct cn_core *core, struct cn_chain *chain)
     chain->successor = (struct cn_successor){.heard_us = core->now_us, .progress_us = core->now_us};
     cn_held_entry_drop(chain);
     chain->predecessor = (struct cn_predecessor){.heard_us = core->now_us};
+    chain->block_wait = (struct cn_block_wait){0};
     chain->proof.is_proven = false;
     chain->proof.is_disputed = false;
     chain->mark_due = false;

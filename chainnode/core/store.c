@@ -15,6 +15,7 @@
 #include "chainnode/core/read/list.h"
 #include "chainnode/core/read/poll.h"
 #include "chainnode/core/read/read.h"
+#include "chainnode/core/repair/record_repair.h"
 #include "chainnode/core/replica/commit.h"
 #include "chainnode/core/replica/key_log.h"
 #include "chainnode/core/replica/lineage.h"
@@ -42,7 +43,7 @@ static uint64_t apply_limit(const struct cn_core *core, const struct cn_chain *c
     if (cn_source_is_reading(chain) && chain->apply_emitted != chain->settled.lsn &&
         !cn_pace_holds(core, chain))
         return chain->apply_emitted;
-    if (cn_jobs_pause(core, chain))
+    if (chain->block_wait.is_paused || cn_jobs_pause(core, chain))
         return chain->apply_emitted;
     if (chain->role != CN_ROLE_JOINER)
         return chain->committed;
@@ -112,6 +113,14 @@ static void write_reset(struct cn_chain *chain, struct kv_batch *batch)
     chain->is_state_dirty = true;
 }
 
+/* A new entry stops the node first: the fault may pass, and after the start it is inherited. */
+static bool is_last_try(const struct cn_core *core, const struct cn_chain *chain,
+                        const struct cn_entry *entry)
+{
+    return chain->role == CN_ROLE_SINGLE && entry->update.origin.lsn <= chain->inherited &&
+           cn_repair_is_on(core);
+}
+
 static void apply(struct cn_core *core, struct cn_chain *chain, struct cn_entry *entry,
                   struct kv_batch *batch)
 {
@@ -119,10 +128,8 @@ static void apply(struct cn_core *core, struct cn_chain *chain, struct cn_entry 
     cn_twin_write_chunks(chain, entry, batch);
     size_t from = batch->count;
     core->updated_chain = chain->id;
-    /* A new entry stops the node first: the fault may pass, and after the start it is inherited. */
-    bool is_last_try =
-        chain->role == CN_ROLE_SINGLE && entry->update.origin.lsn <= chain->inherited;
-    core->may_skip = cn_repair_is_on(core) && (is_last_try || chain->is_replaying);
+    core->may_skip =
+        is_last_try(core, chain, entry) || (chain->is_replaying && cn_repair_is_on(core));
     cn_apply(core, chain, entry, batch);
     core->may_skip = false;
     cn_lost_records_apply(core, chain, &entry->update, batch);
@@ -157,7 +164,9 @@ static bool write_chain(struct cn_core *core, struct cn_chain *chain, struct kv_
     while (chain->apply_emitted < limit && !core->is_dead) {
         struct cn_entry *entry = cn_entry_at(chain, chain->apply_emitted + 1);
         if (cn_kept_must_wait(core, chain, &entry->update) ||
-            cn_loss_must_wait(chain, &entry->update))
+            cn_loss_must_wait(chain, &entry->update) ||
+            (is_last_try(core, chain, entry) &&
+             cn_must_wait_for_block(core, chain, &entry->update)))
             break;
         chain->apply_emitted++;
         apply(core, chain, entry, batch);

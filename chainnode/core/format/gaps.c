@@ -126,7 +126,7 @@ bool cn_gaps_hide_kept(const struct cn_gaps *gaps, uint32_t chain, uint64_t buck
                                                           cn_key_versions_end(chain, bucket, key));
 }
 
-static struct cn_key numbered(uint32_t chain, uint64_t bucket, uint64_t number)
+struct cn_key cn_key_numbered(uint32_t chain, uint64_t bucket, uint64_t number)
 {
     uint8_t name[sizeof number];
     bytes_put_u64(name, number);
@@ -137,12 +137,12 @@ static struct cn_key numbered(uint32_t chain, uint64_t bucket, uint64_t number)
 static bool concern_feed(const struct cn_gaps *gaps, bool is_table, uint32_t chain, uint64_t bucket,
                          uint64_t first, uint64_t last)
 {
-    struct cn_key ledger = numbered(chain, cn_in_space(CN_SPACE_LEDGERS, 0), bucket);
+    struct cn_key ledger = cn_key_numbered(chain, cn_in_space(CN_SPACE_LEDGERS, 0), bucket);
     uint64_t changes = cn_in_space(CN_SPACE_CHANGES, bucket);
     return hides(gaps, is_table, CN_FAMILY_OBJECTS, ledger, ledger) ||
            (first <= last &&
-            hides(gaps, is_table, CN_FAMILY_OBJECTS, numbered(chain, changes, first),
-                  numbered(chain, changes, last)));
+            hides(gaps, is_table, CN_FAMILY_OBJECTS, cn_key_numbered(chain, changes, first),
+                  cn_key_numbered(chain, changes, last)));
 }
 
 /* A gap ends at a record that exists, so one that has the next change has all later ones too. */

@@ -37,6 +37,9 @@ bool cn_gaps_may_close(const struct cn_gaps *gaps, const struct cn_update *updat
 /* The first key after all records of OBJECTS with this bucket field. */
 struct cn_key cn_key_bucket_end(uint32_t chain, uint64_t bucket);
 
+/* The key of a record of OBJECTS whose name is a number: a ledger or a change (types/spaces.h). */
+struct cn_key cn_key_numbered(uint32_t chain, uint64_t bucket, uint64_t number);
+
 struct cn_key cn_key_gaps(uint32_t chain);
 struct buf *cn_gaps_encode(const struct cn_gaps *gaps, bool is_tainted);
 /* False: the record is malformed; *gaps may have some of its gaps. */

@@ -119,7 +119,7 @@ static struct cn_kept_name name_in(const struct cn_update *update)
     return (struct cn_kept_name){update->drop_kept.id, update->drop_kept.ended};
 }
 
-static struct cn_key key_in(const struct cn_chain *chain, const struct cn_update *update)
+struct cn_key cn_kept_key_in(const struct cn_chain *chain, const struct cn_update *update)
 {
     struct cn_kept_name name = name_in(update);
     struct cn_key current = origin_is_none(name.id)
@@ -159,7 +159,7 @@ void cn_apply_drop_kept(struct cn_core *core, struct cn_chain *chain, const stru
                         struct kv_batch *batch)
 {
     const struct cn_update *update = &entry->update;
-    struct cn_key key = key_in(chain, update);
+    struct cn_key key = cn_kept_key_in(chain, update);
     if (!cn_content_has(chain, CN_FAMILY_OBJECTS, cn_key_slice(&key)))
         return;
     struct cn_object_state kept;
@@ -224,7 +224,7 @@ void cn_apply_takeover(struct cn_core *core, struct cn_chain *chain, const struc
         cn_purges_revoke(core, chain->id, &value, batch);
         cn_object_state_release(&value);
     }
-    struct cn_key key = key_in(chain, &entry->update);
+    struct cn_key key = cn_kept_key_in(chain, &entry->update);
     if (!cn_content_has(chain, CN_FAMILY_OBJECTS, cn_key_slice(&key)) || PLANTED(R177_OWNER_STAYS))
         return;
     struct cn_object_state kept;

@@ -14,14 +14,18 @@
 #include "chainnode/core/integrity/record_links.h"
 #include "chainnode/core/integrity/sync_rows.h"
 #include "chainnode/core/integrity/verify.h"
+#include "chainnode/core/objects/replaced.h"
 #include "chainnode/core/repair/gap_history.h"
 #include "chainnode/core/repair/structs.h"
+#include "chainnode/core/replica/rotten.h"
 #include "chainnode/core/state/effects.h"
 #include "chainnode/core/state/losses.h"
 #include "chainnode/core/state/state.h"
 
 /* A chain that lacks a replica asks again after a pause, because a stale one may wait to rejoin. */
 enum { LOOK_AGAIN_US = 1000000, ASK_AGAIN_US = 10000000 };
+/* The driver drops a corrupt block within seconds of a verification, unless its rebuild fails. */
+enum { BLOCK_WAIT_US = 600000000 };
 enum { MEND_RECORDS = 1024, MEND_PAUSE_US = 5000 };
 
 #define OWN_GAPS UINT32_MAX
@@ -448,6 +452,10 @@ void cn_record_repair_tick(struct cn_core *core)
     bool has_work = false;
     LIST_FOREACH (link, &core->active) {
         struct cn_chain *chain = CONTAINER_OF(link, struct cn_chain, active);
+        if (chain->block_wait.is_paused) {
+            chain->block_wait.is_paused = false;
+            cn_chain_touch(core, chain);
+        }
         if (chain->lost.has_deficit || chain->lost.has_bad_table) {
             has_work = true;
             look_at_own(core, chain);
@@ -465,6 +473,28 @@ void cn_record_repair_tick(struct cn_core *core)
 uint64_t cn_record_repair_due_us(const struct cn_core *core)
 {
     return cn_repair_is_on(core) ? CN_DAMAGE(core)->records_due_us : UINT64_MAX;
+}
+
+/* A replica that is tainted, or has given up its losses, has no checksum left to protect. No
+ * verification would count either before it has applied its inherited entries. */
+bool cn_must_wait_for_block(struct cn_core *core, struct cn_chain *chain,
+                            const struct cn_update *update)
+{
+    struct cn_block_wait *wait = &chain->block_wait;
+    if (chain->lost.is_tainted || chain->content.is_loss_accepted ||
+        (wait->until_us != 0 && core->now_us >= wait->until_us) ||
+        !cn_replaces_in_corrupt_block(core, chain, update)) {
+        wait->until_us = 0;
+        return false;
+    }
+    if (wait->until_us == 0) {
+        wait->until_us = core->now_us + BLOCK_WAIT_US;
+        cn_unreadable(core, chain, false, ERR_CORRUPT);
+    }
+    wait->is_paused = true;
+    if (CN_DAMAGE(core)->records_due_us > core->now_us + LOOK_AGAIN_US)
+        CN_DAMAGE(core)->records_due_us = core->now_us + LOOK_AGAIN_US;
+    return true;
 }
 
 /* ---- writing ---- */

@@ -17,6 +17,10 @@ void cn_recv_records_fetched(struct cn_core *core, const struct cn_event *event)
 
 void cn_record_repair_tick(struct cn_core *core);
 uint64_t cn_record_repair_due_us(const struct cn_core *core);
+/* R60. Called before the last replica applies an inherited entry. True: the entry needs a corrupt
+ * block, which may become readable or be dropped. The chain is paused, and asks again later. */
+bool cn_must_wait_for_block(struct cn_core *core, struct cn_chain *chain,
+                            const struct cn_update *update);
 /* Whether records wait to be stored in this chain. It applies no entry meanwhile. */
 bool cn_record_repair_holds(const struct cn_core *core, const struct cn_chain *chain);
 bool cn_record_repair_has_writes(const struct cn_core *core);

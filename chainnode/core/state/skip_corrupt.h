@@ -1,5 +1,6 @@
 /* The last replica of a chain has to apply a committed entry even if the record that it replaces is
- * corrupt: stopping would stop it again at every start (R60). It takes that record for absent. */
+ * corrupt: stopping would stop it again at every start (R60). It takes that record for absent.
+ * For a corrupt block it waits first (cn_must_wait_for_block). */
 #ifndef CATENA_CHAINNODE_CORE_SKIP_CORRUPT_H
 #define CATENA_CHAINNODE_CORE_SKIP_CORRUPT_H
 

@@ -82,6 +82,7 @@ struct cn_chain {
     struct cn_content content;
     struct cn_proof proof;
     struct cn_lost_records lost;
+    struct cn_block_wait block_wait;
     struct cn_losses losses;
     struct cn_loss_lsns loss_lsns;
     uint64_t hollow_lsn; /* entries up to here may lack their corrupt chunk: none is forwarded */

@@ -84,6 +84,12 @@ struct cn_loss_lsns {
     uint64_t applied;
 };
 
+/* The last replica holds an entry back while it cannot read a block that the entry needs (R60). */
+struct cn_block_wait {
+    bool is_paused;    /* nothing is applied until the next look at the repairs */
+    uint64_t until_us; /* from then on the entry is applied all the same; 0: no entry waits */
+};
+
 /* What this replica lacks, and the others may have. */
 struct cn_lost_records {
     struct cn_gaps salvaged; /* left out when the store was rewritten; durable */

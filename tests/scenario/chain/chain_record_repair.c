@@ -459,6 +459,56 @@ START_TEST(the_last_replica_applies_an_inherited_entry_over_a_corrupt_record)
 }
 END_TEST
 
+/* Node 1 is left alone with the deletion of object 6, whose block it cannot read. Returns the
+ * record. */
+static struct buf *inherit_an_entry_over_a_corrupt_block(void)
+{
+    struct cn_key key = record_key(6);
+    struct buf *record;
+    ck_assert_int_eq(kv_get(&world->nodes[1].kv, CN_FAMILY_OBJECTS, cn_key_slice(&key), &record),
+                     ERR_OK);
+    world->tells_deaths = true;
+    world->nodes[2].is_paused = true;
+    world_delete(world, 0, key_of(6));
+    world_run(world);
+    world->nodes[2].is_paused = false;
+    world_crash(world, 2, 0);
+    world_lose_messages(world);
+    damage(1, 6);
+    kv_memory_cut(world->nodes[1].store, CN_FAMILY_OBJECTS, cn_key_slice(&key), ERR_CORRUPT);
+    reconfigure("1");
+    world_advance(world, 4000000);
+    return record;
+}
+
+START_TEST(a_block_that_is_unreadable_for_a_while_costs_the_last_replica_nothing)
+{
+    struct cn_key key = record_key(6);
+    struct buf *record = inherit_an_entry_over_a_corrupt_block();
+    ck_assert(world_view(world, 1, 0).is_restorable && !world_view(world, 1, 0).is_tainted);
+    assert_get(2, ERR_OK);
+    expect(world_put(world, 0, key_of(1), "first"), ERR_OK);
+    struct kv_batch *batch = kv_batch_new();
+    kv_batch_put(batch, CN_FAMILY_OBJECTS, cn_key_slice(&key), buf_slice(record), NULL);
+    store(1, batch);
+    kv_memory_mend(world->nodes[1].store);
+    buf_unref(record);
+    world_advance(world, 2000000);
+    scrub(1);
+    assert_healed_without(6, 7);
+}
+END_TEST
+
+START_TEST(the_last_replica_does_not_wait_for_ever_for_a_block_that_is_not_dropped)
+{
+    buf_unref(inherit_an_entry_over_a_corrupt_block());
+    world_advance(world, 590000000);
+    ck_assert(!world_view(world, 1, 0).is_tainted);
+    world_advance(world, 10000000);
+    ck_assert(world_view(world, 1, 0).is_tainted);
+}
+END_TEST
+
 START_TEST(new_metadata_does_not_spread_the_corrupt_value_of_the_head)
 {
     struct wire_put restamp = {.step = WIRE_PUT_RESTAMP, .meta = slice_of_text("new")};
@@ -593,6 +643,8 @@ int main(void)
         a_corrupt_block_that_is_given_up_stays_so_through_the_rewrite_of_the_store,
         the_last_replica_refuses_an_update_of_a_corrupt_record_until_it_is_repaired,
         the_last_replica_applies_an_inherited_entry_over_a_corrupt_record,
+        a_block_that_is_unreadable_for_a_while_costs_the_last_replica_nothing,
+        the_last_replica_does_not_wait_for_ever_for_a_block_that_is_not_dropped,
         new_metadata_does_not_spread_the_corrupt_value_of_the_head,
         storing_a_lost_object_again_ends_the_alarm_at_once,
         a_key_and_its_newest_version_are_restored_from_each_other,

@@ -469,7 +469,7 @@ static void discard_unreadable(struct world *world, const struct plan_row *row, 
 
 /* Every record stays intact somewhere, so a replica may call some lost for one reason only: as the
  * last one it had to apply an entry over a corrupt record. Then the operator restarts the chain. */
-void corruption_restart_if_tainted(struct world *world, const struct plan_row *row)
+static void restart_if_tainted(struct world *world, const struct plan_row *row)
 {
     uint32_t head = row->members[0].node;
     const struct cn_core *core = sim_node_core(process_find(world, SIM_NODE, head));
@@ -491,7 +491,7 @@ static void look_for_lost_records(struct world *world, void *subject, uint64_t n
     for (uint32_t c = 0; state != NULL && c < state->chain_count; c++) {
         for (uint32_t id = 1; id <= world->options.nodes; id++)
             discard_unreadable(world, &state->chains[c].active, id);
-        corruption_restart_if_tainted(world, &state->chains[c].active);
+        restart_if_tainted(world, &state->chains[c].active);
     }
     world_plan(world, LOOK_US, look_for_lost_records, NULL, 0);
 }

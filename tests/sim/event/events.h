@@ -13,8 +13,6 @@
 #include "tests/sim/sim.h"
 #include "tools/chaos/history/coverage.h"
 
-struct plan_row;
-
 /* Lifecycle rules and encryption are the gateway's, which the simulator does not run. */
 #define EVENTS_FEATURES                                                                            \
     (COVERAGE_ALL_FEATURES & ~COVERAGE_BIT(COVERAGE_LIFECYCLE) & ~COVERAGE_BIT(COVERAGE_ENCRYPTION))
@@ -81,9 +79,6 @@ bool corruption_has_unreadable_chunk(const struct sim_process *node, uint32_t ch
  * masters have a leader. */
 bool corruption_spare_only(const struct sim_process *donor);
 bool corruption_has_struck(void);
-/* R60, R64: the operator restarts the chain from its last replica, if that has applied an entry
- * over a corrupt record and calls records lost. */
-void corruption_restart_if_tainted(struct world *world, const struct plan_row *row);
 /* Every running node scrubs all its chains once. */
 void corruption_scrub_all(struct world *world);
 /* Promise 7. False: a replica still has a corrupt piece that could be repaired; the text says

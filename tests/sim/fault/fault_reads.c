@@ -7,18 +7,16 @@
 #include "chainnode/core/chunks/references.h"
 #include "chainnode/core/format/key_list.h"
 #include "chainnode/core/types/cn_internal.h"
-#include "config_master/core/state/cm_state.h"
 #include "tests/sim/check/restarts.h"
 #include "tests/sim/coding/coding.h"
-#include "tests/sim/event/events.h"
 #include "tests/sim/fault/faults.h"
 
-enum { SECTOR_RECORDS_MAX = 8, READS_BEFORE_MAX = 300, LOOK_US = 3000000 };
+enum { SECTOR_RECORDS_MAX = 8, READS_BEFORE_MAX = 300 };
 enum { OWNERLESS_MAX = 1024 };
 
 struct ownerless {
     struct id128 upload;
-    uint32_t stale_node;  /* whose stale replica replaced the owner; 0: the last replica did */
+    uint32_t stale_node;  /* whose stale replica replaced the owner */
     uint64_t stale_epoch; /* of the last entry of that stale replica */
 };
 
@@ -52,8 +50,7 @@ bool fault_reads_has_lost_owner(uint32_t chain, struct id128 upload)
 {
     for (uint32_t i = 0; i < reads.ownerless_count; i++) {
         const struct ownerless *item = &reads.ownerless[i];
-        if (id128_equal(item->upload, upload) &&
-            (item->stale_node == 0 || is_restarted_from(chain, item)))
+        if (id128_equal(item->upload, upload) && is_restarted_from(chain, item))
             return true;
     }
     return false;
@@ -75,15 +72,10 @@ static void note_if_skipped(const struct fault_reader *reader, unsigned family, 
 {
     const struct cn_core *core = sim_node_core(reader->node);
     struct cn_chain_view view;
-    if (core == NULL || !core->may_skip || !cn_core_view(core, core->updated_chain, &view))
+    if (core == NULL || !core->may_skip || !cn_core_view(core, core->updated_chain, &view) ||
+        view.role != CN_ROLE_NONE)
         return;
-    struct ownerless item = {0};
-    if (view.role == CN_ROLE_NONE) {
-        item.stale_node = reader->node->id;
-        item.stale_epoch = view.applied.epoch;
-    } else if (view.role != CN_ROLE_SINGLE) {
-        return;
-    }
+    struct ownerless item = {.stale_node = reader->node->id, .stale_epoch = view.applied.epoch};
     struct buf *value = NULL;
     struct cn_references references;
     struct cn_reference reference;
@@ -339,28 +331,11 @@ static void next_fault(struct world *world, void *subject, uint64_t number)
     world_plan(world, world_draw(world, 100000, 1000000), next_fault, NULL, 0);
 }
 
-/* R60: the other replicas may fail while the sector is unreadable. A record that the last one then
- * replaces unread stays in its checksum, also after the sector has healed. */
-static void look_for_tainted_chains(struct world *world, void *subject, uint64_t number)
-{
-    (void)subject;
-    (void)number;
-    const struct cm_state *state = verify_leader_state(world);
-    for (uint32_t c = 0; state != NULL && c < state->chain_count; c++) {
-        const struct plan_row *row = &state->chains[c].active;
-        if (row->members_count == 1 && reads.nodes[row->members[0].node].sector_count > 0)
-            corruption_restart_if_tainted(world, row);
-    }
-    world_plan(world, LOOK_US, look_for_tainted_chains, NULL, 0);
-}
-
 void fault_reads_begin(struct world *world)
 {
     memset(&reads, 0, sizeof reads);
-    if (!world->options.bad_reads)
-        return;
-    world_plan(world, world_draw(world, 100000, 1000000), next_fault, NULL, 0);
-    world_plan(world, LOOK_US, look_for_tainted_chains, NULL, 0);
+    if (world->options.bad_reads)
+        world_plan(world, world_draw(world, 100000, 1000000), next_fault, NULL, 0);
 }
 
 void fault_reads_end(void)

@@ -20,9 +20,8 @@ struct kv fault_reader_init(struct fault_reader *reader, const struct sim_proces
 uint64_t fault_reads_sector_count(const struct sim_process *node);
 /* True once after a read of the node has failed in another way: then it may stop. */
 bool fault_reads_take_failure(const struct sim_process *node);
-/* R60: the last replica of a chain could not read a record that named the upload, and applied an
- * entry over it. Or a stale replica did so, and the chain was restarted from that node. The space
- * of such an upload does not return. */
+/* R60: a stale replica could not read a record that named the upload, and applied an entry over it.
+ * Then the chain was restarted from that node. The space of such an upload does not return. */
 bool fault_reads_has_lost_owner(uint32_t chain, struct id128 upload);
 
 #endif
