@@ -246,11 +246,12 @@ static void explain_incomplete(const struct cm_core *core, const struct plan_row
     if (!is_choice_of_all(core, node))
         text_format(chains, sizeof chains, "%u", row->chain);
     trouble->why = slice_of_text("its replicas were recovered from damaged disks");
-    trouble->next = slice_of_text("they may lack acknowledged writes, so it waits for you");
+    trouble->next = slice_of_text("they may lack acknowledged writes, so it waits for you: objects "
+                                  "may be missing or outdated, and snapshots lost");
     trouble->advice = cm_message_format(
         message,
-        "to serve what is left, run catena admin chain-restart-from %s %u --yes. Old or deleted "
-        "objects may then return, and snapshots may be lost",
+        "see what is at stake: catena admin damaged. Waiting and catena salvage lose nothing. To "
+        "accept a loss: catena admin chain-restart-from %s %u --yes",
         chains, node);
 }
 

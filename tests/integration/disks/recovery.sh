@@ -33,7 +33,14 @@ needs_command() { # WHAT
     start_all
     until_true 30 "status offers the command" offered
     ! "$catena" get --timeout 1 data/in/small-1 "$work/got" 2>/dev/null || complain "$1: served before the command"
-    grep -q 'chains that are down' <<<"$("$catena" admin damaged 2>&1)" || complain "$1: admin damaged gives an all-clear"
+    grep -q 'admin damaged.*lose nothing.*chain-restart-from' <<<"$("$catena" status)" ||
+        complain "$1: status does not begin with what is at stake"
+    "$catena" admin damaged >"$work/damaged" 2>&1
+    [ $? = 8 ] || complain "$1: admin damaged does not exit with 8"
+    [ "$(grep -cE '^WAITING +chain [01] +nodes 1 |2 of 2 chains wait.*At stake' "$work/damaged")" = 3 ] ||
+        complain "$1: admin damaged says $(cat "$work/damaged")"
+    { "$catena" admin damaged --json || true; } | jq -e '[.waiting[].chain] == [0, 1] and (.complete | not)' >/dev/null ||
+        complain "$1: the JSON of admin damaged does not name the chains"
     "$catena" admin chain-restart-from all 1 --yes >/dev/null || die "chain-restart-from"
     healthy
     is_same >/dev/null || die "$1: the objects are not what went in"
@@ -79,7 +86,11 @@ if [ "$2" = alone ]; then
     needs_command "a corrupt WAL"
     stop_all
     tables_of 1 meta | xargs rm
-    needs_command "the states of all replicas missing"
+    heals "the files with the states of all replicas missing"
+    "$catena" admin damaged >/dev/null || complain "admin damaged fails although nothing is lost"
+    stop_all
+    tables_of 1 meta | xargs rm "$work/node-1/store/vital"
+    needs_command "the states of all replicas missing, and their copy"
 else
     flip "$work"/node-1/store/journal/*.journal 10
     lose 2 objects tail

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "tools/catena/admin/copies_view.h"
 #include "tools/catena/admin/scrub_view.h"
 #include "tools/catena/common/name.h"
 #include "tools/catena/common/progress.h"
@@ -74,7 +75,51 @@ static size_t count_out_of_service(const struct catena_cluster *cluster)
     return count;
 }
 
-static void write_list(const struct catena_damaged_list *list, size_t out_of_service)
+static bool has_dead_chain(const struct catena_cluster *cluster)
+{
+    for (size_t i = 0; i < cluster->chain_count; i++)
+        if (!view_chain_lives(cluster, &cluster->chains[i]))
+            return true;
+    return false;
+}
+
+/* Whether the copy was a replica of its chain, which now waits because it is incomplete (R136). One
+ * that only has gaps is counted, and starts its chain by itself. */
+static bool is_waiting(const struct catena_cluster *cluster, const struct catena_copy *copy)
+{
+    if (copy->state != CATENA_COPY_STALE || !copy->is_incomplete || copy->is_counted ||
+        copy->chain >= cluster->chain_count)
+        return false;
+    const struct catena_chain *chain = &cluster->chains[copy->chain];
+    for (size_t i = 0; i < view_serving_count(chain); i++)
+        if (chain->members[i].node == copy->node)
+            return !view_chain_lives(cluster, chain);
+    return false;
+}
+
+/* Prints a line for each such copy, unless the output is JSON. Returns the number of chains. */
+static size_t list_waiting(const struct cli *cli, const struct catena_cluster *cluster,
+                           const struct catena_copies *copies)
+{
+    size_t chains = 0;
+    const struct catena_copy *last = NULL;
+    for (size_t i = 0; i < copies->count; i++) {
+        const struct catena_copy *copy = &copies->items[i];
+        if (!is_waiting(cluster, copy))
+            continue;
+        chains += last == NULL || last->chain != copy->chain;
+        last = copy;
+        if (!cli->is_json)
+            (void)printf("WAITING    chain %-5" PRIu32 "  nodes %" PRIu32
+                         "  any key of this chain: "
+                         "the replica is damaged, and may lack acknowledged writes\n",
+                         copy->chain, copy->node);
+    }
+    return chains;
+}
+
+static void write_list(const struct catena_damaged_list *list, const struct catena_cluster *cluster,
+                       const struct catena_copies *copies)
 {
     struct json json;
     json_begin(&json, stdout);
@@ -93,8 +138,13 @@ static void write_list(const struct catena_damaged_list *list, size_t out_of_ser
         json_end(&json);
     }
     json_end(&json);
-    json_bool(&json, "complete", list->is_complete);
-    json_number(&json, "copies_out_of_service", out_of_service);
+    json_array(&json, "waiting");
+    for (size_t i = 0; i < copies->count; i++)
+        if (is_waiting(cluster, &copies->items[i]))
+            copies_json_copy(&json, &copies->items[i]);
+    json_end(&json);
+    json_bool(&json, "complete", list->is_complete && !has_dead_chain(cluster));
+    json_number(&json, "copies_out_of_service", count_out_of_service(cluster));
     json_finish(&json);
 }
 
@@ -214,7 +264,8 @@ static const char *advice_for(const struct catena_damaged *records, uint32_t fea
 }
 
 static enum cli_exit report(const struct cli *cli, const struct catena_damaged_list *list,
-                            const struct catena_cluster *cluster)
+                            const struct catena_cluster *cluster,
+                            const struct catena_copies *copies)
 {
     size_t out_of_service = count_out_of_service(cluster);
     size_t lost = 0;
@@ -222,7 +273,7 @@ static enum cli_exit report(const struct cli *cli, const struct catena_damaged_l
     const struct catena_damaged *records = NULL;
     char advice[160];
     if (cli->is_json)
-        write_list(list, out_of_service);
+        write_list(list, cluster, copies);
     for (size_t i = 0; i < list->count; i++) {
         lost += list->items[i].is_lost;
         coded += list->items[i].is_lost && list->items[i].is_coded;
@@ -233,6 +284,7 @@ static enum cli_exit report(const struct cli *cli, const struct catena_damaged_l
     }
     for (size_t i = 0; i < list->lost_key_count && !cli->is_json; i++)
         print_key(&list->lost_keys[i]);
+    size_t waiting = list_waiting(cli, cluster, copies);
     (void)fflush(stdout);
     if (!cli->is_json)
         view_warn_of_chains_down(cli, cluster);
@@ -243,6 +295,17 @@ static enum cli_exit report(const struct cli *cli, const struct catena_damaged_l
                  out_of_service);
     if (!list->is_complete)
         cli_note(cli, "the list may be incomplete: %s", list->incomplete_text);
+    if (waiting > 0)
+        return cli_error(
+            cli, CLI_CORRUPT,
+            "%zu of %zu chains wait, so their keys can be neither read nor written. At stake in "
+            "those chains: objects may be missing or outdated, deleted ones may return, and "
+            "snapshots may be lost. Waiting loses nothing. Neither does starting the nodes that "
+            "are "
+            "down, or copying the objects out with catena salvage. To accept the loss, run catena "
+            "admin chain-restart-from CHAIN NODE (see \"A chain waits for a damaged replica\" in "
+            "docs/guides/troubleshooting.md)",
+            waiting, cluster->chain_count);
     if (coded > 0 && coded == lost)
         return cli_error(cli, CLI_CORRUPT,
                          "%zu lost: running nodes have too few of their fragments. They are "
@@ -255,7 +318,7 @@ static enum cli_exit report(const struct cli *cli, const struct catena_damaged_l
                          "%zu lost: no running node has an intact copy. Start any node that is "
                          "down; if that does not help, %s",
                          lost, advice_for(records, cluster->features, advice, sizeof advice));
-    if (list->count > 0 || !list->is_complete || out_of_service > 0)
+    if (list->count > 0 || !list->is_complete || out_of_service > 0 || has_dead_chain(cluster))
         return CLI_DEGRADED;
     if (!cli->is_json && !cli->is_quiet)
         (void)printf("no corruption is known; catena admin scrub --wait reads everything\n");
@@ -278,9 +341,13 @@ enum cli_exit admin_damaged_run(struct cli *cli)
     if (status != CATENA_OK)
         return cli_status_error(cli, status, NULL, "admin damaged");
     struct catena_cluster *cluster = NULL;
+    struct catena_copies copies = {0};
     status = catena_cluster_get(cli->client, &cluster);
-    exit = status == CATENA_OK ? report(cli, list, cluster)
+    if (status == CATENA_OK && has_dead_chain(cluster))
+        status = catena_admin_copies_list(cli->client, &copies);
+    exit = status == CATENA_OK ? report(cli, list, cluster, &copies)
                                : cli_status_error(cli, status, NULL, "admin damaged");
+    catena_copies_release(&copies);
     catena_cluster_free(cluster);
     catena_damaged_free(list);
     return exit;

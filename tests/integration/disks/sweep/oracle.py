@@ -32,11 +32,12 @@ def headline(status):
 
 
 class Oracle:
-    def __init__(self, cluster, content, at_risk):
-        """`at_risk` has the keys that may be lost: none if there is redundancy."""
+    def __init__(self, cluster, content, at_risk, is_table):
+        """`at_risk` has the keys that may be lost: none if there is redundancy. `is_table`: an SST file is damaged."""
         self.cluster = cluster
         self.content = content
         self.at_risk = at_risk
+        self.may_need_operator = bool(at_risk) or not is_table
         self.is_redundant = len(cluster.hosts) > 1
         self.commands = {}  # what the operator has run, by chain
         self.offered_at = None
@@ -131,6 +132,11 @@ class Oracle:
         self.offered_at = (self.offered_at or time.monotonic()) if offers else None
         if not offers or time.monotonic() < self.offered_at + OFFER_SECONDS * slowdown():
             return
+        if not self.may_need_operator:
+            raise Wrong("a table that holds no object needs an operator", headline(status))
+        code, damaged = self.cluster.command("admin", "damaged")
+        require(code == 8 and re.search(r"^(LOST|WAITING) +chain", damaged, re.MULTILINE),
+                "admin damaged does not say what is at stake", damaged)
         self.look_for_wrong_answers()
         if set(offers.values()) == {"give-up"}:
             self.require_local_damage()

@@ -93,7 +93,7 @@ class Task:
             cluster.say(f"{one}, which could hold {sorted(one.held)}")
             one.inflict()
         self.result["damage"] = list(map(str, chosen))
-        oracle = Oracle(cluster, self.content, chosen[0].at_risk if is_alone else set())
+        oracle = Oracle(cluster, self.content, chosen[0].at_risk if is_alone else set(), chosen[0].path.suffix == ".sst")
         try:
             if cell.moment == "running":
                 oracle.settle(reads_first=False)
