@@ -76,14 +76,14 @@ case_chains_wait() {
 
     say "all nodes run, but one has an older copy of its disk"
     wipe c && cp -a older/. c
-    launch catena server --buckets declared:object-lock a b c
+    launch catena server --replicas 1 --buckets declared:object-lock a b c
     only_its_keys_are_closed
     stop server
 
     say "its disk is not mounted"
     mkdir shelf && mount --bind c shelf && umount c
     mounts+=("$PWD/shelf")
-    launch catena server a b c
+    launch catena server --replicas 1 a b c
     await ready
     until_true 60 "listings are refused" is_refused_at_once data
 
