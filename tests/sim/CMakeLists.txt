@@ -157,10 +157,10 @@ set_tests_properties(sim_revived_3722000273 PROPERTIES TIMEOUT 120 LABELS sim)
 # The node of a chain restart dies before it takes over, and the masters are rebuilt before the order is repeated.
 add_test(NAME sim_repeated_3724001970 COMMAND catena-sim --seed 3724001970)
 set_tests_properties(sim_repeated_3724001970 PROPERTIES TIMEOUT 120 LABELS sim)
-# The last replica replaces an unreadable record of an object with chunks, whose space does not return.
+# The last replica inherits an entry whose record is unreadable for a while, and waits for it (R60).
 add_test(NAME sim_ownerless_3725503935 COMMAND catena-sim --seed 3725503935)
 set_tests_properties(sim_ownerless_3725503935 PROPERTIES TIMEOUT 120 LABELS sim)
-# A stale replica does the same to a part when it applies its log, and the chain is restarted from it.
+# A stale replica replaces an unreadable part when it applies its log, and the chain is restarted from it.
 add_test(NAME sim_ownerless_3729013112 COMMAND catena-sim --seed 3729013112)
 set_tests_properties(sim_ownerless_3729013112 PROPERTIES TIMEOUT 120 LABELS sim)
 # A restore records a restart, and with coding policies a replica that is behind it applies entries that a failover dropped.
