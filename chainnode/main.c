@@ -68,6 +68,7 @@ int main(int argc, char **argv)
     enum args_outcome outcome = node_settings_parse(argc, argv, &settings, &text);
     int status = 0;
     if (outcome == ARGS_RUN) {
+        daemon_ignore_write_signals();
         log_keep_name();
         daemon_arenas_bound();
         buf_keep_large(CHUNKS_KEPT);

@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <sys/stat.h>
 
+#include "base/daemon/daemon.h"
 #include "base/daemon/log.h"
 #include "config_master/io/master.h"
 
@@ -13,6 +14,7 @@ int main(int argc, char **argv)
     enum args_outcome outcome = master_settings_parse(argc, argv, &settings, &text);
     int status = 0;
     if (outcome == ARGS_RUN) {
+        daemon_ignore_write_signals();
         log_keep_name();
         log_set_level(settings.own.level);
         if (!master_settings_certify(&settings, &text))

@@ -44,8 +44,7 @@ void daemon_stop_start(struct daemon_stop *stop, atomic_bool *asked)
     (void)sigaddset(&stop->signals, SIGINT);
     (void)sigaddset(&stop->signals, SIGHUP);
     int failed = pthread_sigmask(SIG_BLOCK, &stop->signals, NULL);
-    const struct sigaction ignore = {.sa_handler = SIG_IGN};
-    (void)sigaction(SIGPIPE, &ignore, NULL);
+    daemon_ignore_write_signals();
     failed |= pthread_mutex_init(&stop->mutex, NULL);
     failed |= pthread_create(&stop->thread, NULL, run, stop);
     PRE(failed == 0);
@@ -92,6 +91,13 @@ uint32_t daemon_arenas_bound(void)
     arenas = arenas > 1 ? arenas : 1;
     (void)mallopt(M_ARENA_MAX, (int)arenas);
     return arenas;
+}
+
+void daemon_ignore_write_signals(void)
+{
+    const struct sigaction ignore = {.sa_handler = SIG_IGN};
+    (void)sigaction(SIGPIPE, &ignore, NULL);
+    (void)sigaction(SIGXFSZ, &ignore, NULL);
 }
 
 void daemon_files_limit_raise(void)

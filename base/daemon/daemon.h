@@ -1,6 +1,6 @@
 /* What every daemon does with its process: ends on SIGTERM, SIGINT and SIGHUP by setting a flag and
- * waking its loop, ignores SIGPIPE, takes all the file descriptors that it may have. A daemon that
- * can read its options again does that on SIGHUP instead. */
+ * waking its loop, survives failed writes, takes all the file descriptors that it may have. A
+ * daemon that can read its options again does that on SIGHUP instead. */
 #ifndef CATENA_BASE_DAEMON_DAEMON_H
 #define CATENA_BASE_DAEMON_DAEMON_H
 
@@ -36,6 +36,9 @@ void daemon_stop_end(struct daemon_stop *stop);
 /* Few arenas of malloc. One thread allocates and another frees: with an arena for each, all of them
  * would hold what one could use again. Before any other thread is started. Returns how many. */
 uint32_t daemon_arenas_bound(void);
+/* A write to a closed pipe or socket, or beyond the limit on file size, fails with an error and
+ * does not kill the process. Call it before the first line is logged. */
+void daemon_ignore_write_signals(void);
 /* The soft limit of open files becomes the hard one. */
 void daemon_files_limit_raise(void);
 /* How many of the wanted connections may be accepted so that `kept` descriptors, or half of them

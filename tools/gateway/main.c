@@ -670,8 +670,7 @@ int main(int argc, char **argv)
     (void)sigaddset(&signals, SIGINT);
     (void)sigaddset(&signals, SIGHUP);
     (void)pthread_sigmask(SIG_BLOCK, &signals, NULL);
-    struct sigaction ignore = {.sa_handler = SIG_IGN};
-    (void)sigaction(SIGPIPE, &ignore, NULL);
+    daemon_ignore_write_signals();
     daemon_files_limit_raise();
     bound_connections(&daemon.options);
     gw_memory_keep();

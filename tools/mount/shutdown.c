@@ -4,6 +4,7 @@
 #include <signal.h>
 
 #include "base/contract.h"
+#include "base/daemon/daemon.h"
 #include "tools/mount/files/file_lock.h"
 
 enum { WAKE_EVERY_NS = 10000000 };
@@ -32,7 +33,7 @@ void shutdown_catch_signals(void)
         if (sigaction(numbers[i], NULL, &old) == 0 && old.sa_handler != SIG_IGN)
             (void)sigaction(numbers[i], &(struct sigaction){.sa_handler = on_signal}, NULL);
     }
-    (void)sigaction(SIGPIPE, &(struct sigaction){.sa_handler = SIG_IGN}, NULL);
+    daemon_ignore_write_signals();
 }
 
 void *shutdown_at_signal(void *context)

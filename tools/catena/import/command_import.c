@@ -1,8 +1,8 @@
 /* import: copies buckets from an S3 server, with their versions, locks and settings. */
-#include <signal.h>
 #include <stdlib.h>
 
 #include "base/bucket_name.h"
+#include "base/daemon/daemon.h"
 #include "base/features.h"
 #include "tools/catena/common/commands.h"
 #include "tools/catena/common/deletions.h"
@@ -232,8 +232,7 @@ static enum cli_exit run(struct cli *cli)
         exit = import_report_open(&import.report, cli);
     if (exit == CLI_OK) {
         /* OpenSSL writes to sockets without MSG_NOSIGNAL. */
-        const struct sigaction ignore = {.sa_handler = SIG_IGN};
-        (void)sigaction(SIGPIPE, &ignore, NULL);
+        daemon_ignore_write_signals();
         interrupt_catch();
         exit = cli->operand_count == 0 ? run_all(&import, &server)
                                        : run_bucket(&import, &server, from.bucket,

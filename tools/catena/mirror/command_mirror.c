@@ -1,9 +1,9 @@
 /* mirror: keeps a copy of a bucket in another cluster or at a server of S3. */
 #include <inttypes.h>
-#include <signal.h>
 #include <stdlib.h>
 
 #include "base/bucket_name.h"
+#include "base/daemon/daemon.h"
 #include "base/system/clock.h"
 #include "tools/catena/common/commands.h"
 #include "tools/catena/common/deletions.h"
@@ -160,8 +160,7 @@ static enum cli_exit run_plan(const struct mirror_plan *plan)
     struct position_file file;
     const struct name *to = plan->target->name;
     /* OpenSSL writes to sockets without MSG_NOSIGNAL. */
-    const struct sigaction ignore = {.sa_handler = SIG_IGN};
-    (void)sigaction(SIGPIPE, &ignore, NULL);
+    daemon_ignore_write_signals();
     char deletes[80] = "";
     if (plan->rules.deletes)
         (void)text_format(deletes, sizeof deletes,

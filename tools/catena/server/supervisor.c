@@ -9,6 +9,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "base/daemon/daemon.h"
 #include "base/daemon/log.h"
 #include "tools/catena/common/progress.h"
 #include "tools/catena/common/server_socket.h"
@@ -39,14 +40,13 @@ static sigset_t watched_signals(void)
 
 void supervisor_prepare(void)
 {
-    const struct sigaction ignore = {.sa_handler = SIG_IGN};
     const struct sigaction by_default = {.sa_handler = SIG_DFL};
     sigset_t signals = watched_signals();
     /* The kernel drops unhandled signals to PID 1, but queues blocked ones. */
     (void)sigprocmask(SIG_BLOCK, &signals, NULL);
     (void)sigaction(SIGCHLD, &by_default, NULL);
     (void)sigaction(SIGTERM, &by_default, NULL);
-    (void)sigaction(SIGPIPE, &ignore, NULL);
+    daemon_ignore_write_signals();
     /* Otherwise a file that is opened later would receive the log. */
     for (int fd = STDIN_FILENO; fd <= STDERR_FILENO; fd++)
         if (fcntl(fd, F_GETFD) < 0)
