@@ -72,6 +72,8 @@ enum err disk_read_err(const char *directory, int number)
 {
     if (number == ENOENT)
         return ERR_CORRUPT;
+    if (directory == NULL && is_damage(number))
+        return ERR_CORRUPT;
     enum err err = is_damage(number) ? probe_disk(directory) : err_of_errno(number);
     bool is_known =
         err == ERR_SHORTAGE || err == ERR_ACCESS || (err == ERR_CORRUPT && is_damage(number));

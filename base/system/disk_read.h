@@ -7,7 +7,8 @@
  *   ERR_SHORTAGE  no descriptor or memory was left; the same call may succeed later
  *   ERR_ACCESS    the process may not read the file
  *
- * `directory` is the one that holds the file. */
+ * `directory` is the one that holds the file. A reader that goes on although it cannot list that
+ * directory passes NULL, and damage then never counts as a lost disk. */
 #ifndef CATENA_BASE_SYSTEM_DISK_READ_H
 #define CATENA_BASE_SYSTEM_DISK_READ_H
 

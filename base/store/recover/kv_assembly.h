@@ -22,6 +22,9 @@ struct kv_assembly {
     struct kv_source source;
     struct kv_manifest manifest; /* of the source, completed */
     struct kv_losses losses;
+    /* A directory that cannot be listed is damage, and no error. Not for a store that is to replace
+     * its source: what is left out of that one is lost permanently. */
+    bool is_only_read;
     bool has_journal;
     bool has_settings;  /* an SST file of the default family exists, or did */
     struct text unused; /* the damaged files of the source: their names, each with its NUL */

@@ -152,7 +152,7 @@ static void take_record(void *context, struct slice record)
 static enum err choose(const struct kv_source *source, struct kv_manifest *manifest)
 {
     struct kv_file current;
-    enum err err = kv_file_read(source->directory, "CURRENT", &current);
+    enum err err = kv_source_read(source, "CURRENT", &current);
     manifest->lacks_current = true;
     for (size_t i = 0; i < source->manifests.count && manifest->lacks_current; i++) {
         char name[KV_NAME_BYTES];
@@ -214,7 +214,7 @@ enum err kv_manifest_read(const struct kv_source *source, struct kv_manifest *re
         return err;
     char name[KV_NAME_BYTES];
     struct kv_file file;
-    err = kv_file_read(source->directory, kv_manifest_name(ret_manifest->number, name), &file);
+    err = kv_source_read(source, kv_manifest_name(ret_manifest->number, name), &file);
     char path[PATH_MAX];
     if (err == ERR_OK)
         take_file(source, buf_slice(file.bytes),

@@ -121,7 +121,7 @@ static enum err take_table(struct kv_assembly *assembly, uint64_t number,
     const struct kv_listed_table *listed = map_get(&manifest->tables, number);
     struct kv_file file;
     struct kv_sst sst;
-    enum err err = kv_file_read(assembly->source.directory, kv_table_name(number, name), &file);
+    enum err err = kv_source_read(&assembly->source, kv_table_name(number, name), &file);
     kv_sst_parse(buf_slice(file.bytes), listed, &sst);
     if (sst.family_name[0] != '\0')
         kv_manifest_add_family(manifest, sst.listed.family_id, slice_of_text(sst.family_name));

@@ -1,9 +1,12 @@
 #include "base/store/recover/kv_mend_wal.h"
 
+#include <unistd.h>
+
 #include "base/hash.h"
 #include "base/store/journal/journal_format.h"
 #include "base/store/journal_layer/kv_journal_body.h"
 #include "base/store/recover/kv_log_file.h"
+#include "base/store/rocksdb/kv_files.h"
 #include "base/store/rocksdb/kv_witness.h"
 
 /* A batch of RocksDB: its first sequence number u64, a count u32, and that many operations. */
@@ -45,7 +48,7 @@ static enum err copy_log(struct kv_assembly *assembly, uint64_t number, struct l
 {
     char name[KV_NAME_BYTES];
     struct kv_file file;
-    enum err err = kv_file_read(assembly->source.directory, kv_log_name(number, name), &file);
+    enum err err = kv_source_read(&assembly->source, kv_log_name(number, name), &file);
     text_clear(&copy->file);
     if (kv_log_file_read(buf_slice(file.bytes), copy_batch, copy) >= KV_LOG_CORRUPT_END ||
         file.has_bad_blocks) {
@@ -226,8 +229,7 @@ static enum err copy_segment(struct journal_copy *copy, uint64_t segment)
 {
     char name[JOURNAL_PATH_BYTES];
     struct kv_file file;
-    enum err err =
-        kv_file_read(copy->assembly->source.directory, segment_name(segment, name), &file);
+    enum err err = kv_source_read(&copy->assembly->source, segment_name(segment, name), &file);
     kv_assembly_note(copy->assembly, name, "is corrupt");
     copy->segments[0] = file.bytes;
     copy->segments[1] = buf_copy(buf_slice(file.bytes));
@@ -247,11 +249,40 @@ static enum err list_segments(const char *store, struct kv_numbers *ret_segments
     return err == ERR_NOT_FOUND ? ERR_OK : err;
 }
 
+/* After a failed listing. Segments are numbered in a row, so those that it gave lead to others. */
+static void look_up_segments(const char *store, struct kv_numbers *ret_segments)
+{
+    char directory[PATH_MAX];
+    char path[JOURNAL_PATH_BYTES];
+    struct kv_numbers listed;
+    (void)kv_files_list(kv_path(store, "journal", directory), "", ".journal", &listed.items,
+                        &listed.count);
+    uint64_t segment = UINT64_MAX;
+    uint64_t newest = 0;
+    for (size_t i = 0; i < listed.count; i++) {
+        segment = listed.items[i] < segment ? listed.items[i] : segment;
+        newest = listed.items[i] > newest ? listed.items[i] : newest;
+    }
+    *ret_segments = (struct kv_numbers){.items = listed.items};
+    while (newest > 0 && access(journal_path(directory, segment - 1, path), F_OK) == 0)
+        segment--;
+    for (; segment <= newest || access(journal_path(directory, segment, path), F_OK) == 0;
+         segment++) {
+        ret_segments->items =
+            mem_realloc(ret_segments->items, (ret_segments->count + 1) * sizeof segment);
+        ret_segments->items[ret_segments->count++] = segment;
+    }
+}
+
 /* Segments that are no longer needed do no harm: all that came later follows. */
 static enum err copy_journal(struct kv_assembly *assembly, const char *directory)
 {
     struct kv_numbers segments;
     enum err err = list_segments(assembly->source.directory, &segments);
+    if (err == ERR_IO && assembly->is_only_read) {
+        look_up_segments(assembly->source.directory, &segments);
+        err = ERR_OK;
+    }
     const struct journal_end end = {
         .segment = segments.count == 0 ? 0 : segments.items[segments.count - 1]};
     struct journal_copy copy = {.assembly = assembly,
@@ -289,9 +320,9 @@ enum err kv_share_journal(const char *from, const char *to, enum kv_link link)
 bool kv_has_journal_files(const char *directory)
 {
     struct kv_numbers segments;
-    (void)list_segments(directory, &segments);
+    enum err err = list_segments(directory, &segments);
     mem_free(segments.items);
-    return segments.count > 0;
+    return segments.count > 0 || err == ERR_IO;
 }
 
 static enum err pass_record(void *context, const struct journal_record *record)
@@ -310,7 +341,7 @@ static enum err mend_journal(struct kv_assembly *assembly)
                                 NULL, &end, text, sizeof text);
     if (err == ERR_OK)
         return kv_share_journal(assembly->source.directory, assembly->directory, assembly->link);
-    if (err != ERR_CORRUPT)
+    if (err != ERR_CORRUPT && !(err == ERR_IO && assembly->is_only_read))
         return err;
     if (assembly->losses.text[0] == '\0')
         memcpy(assembly->losses.text, text, sizeof text);

@@ -32,14 +32,35 @@ static enum err find_lost_end(struct kv_assembly *assembly, bool *ret_is_lost)
         char name[KV_NAME_BYTES];
         struct kv_file file;
         struct kv_sst sst;
-        err =
-            kv_file_read(assembly->source.directory, kv_table_name(present->items[i], name), &file);
+        err = kv_source_read(&assembly->source, kv_table_name(present->items[i], name), &file);
         kv_sst_parse(buf_slice(file.bytes), NULL, &sst);
         *ret_is_lost = sst.is_frame_intact && (lacks_table || sst.listed.largest_sequence >
                                                                   assembly->manifest.last_sequence);
         kv_sst_release(&sst);
         buf_unref(file.bytes);
     }
+    return err;
+}
+
+/* Where a listing has failed, a lookup may still work. CURRENT names the manifest, and that names
+ * the SST files. */
+static enum err look_up_files(struct kv_source *source)
+{
+    char name[KV_NAME_BYTES];
+    struct kv_file current;
+    struct kv_manifest manifest = {0};
+    enum err err = kv_source_read(source, "CURRENT", &current);
+    text_format(name, sizeof name, "%.*s", (int)current.bytes->length,
+                (const char *)current.bytes->data);
+    name[strcspn(name, "\n")] = '\0';
+    buf_unref(current.bytes);
+    kv_source_look_up(source, name);
+    if (err == ERR_OK)
+        err = kv_manifest_read(source, &manifest);
+    uint64_t number = 0;
+    for (size_t cursor = 0; map_next(&manifest.tables, &cursor, &number) != NULL;)
+        kv_source_look_up(source, kv_table_name(number, name));
+    kv_manifest_release(&manifest);
     return err;
 }
 
@@ -53,6 +74,9 @@ static enum err read_manifest(struct kv_assembly *assembly)
     losses->may_be_torn = manifest->may_be_torn;
     if (err == ERR_OK && !manifest->is_covered)
         err = find_lost_end(assembly, &losses->is_guess);
+    /* The file that would show a lost end may be among those that were not listed. */
+    if (assembly->source.is_partial && !manifest->is_covered && !manifest->lacks_table)
+        losses->is_guess = true;
     if (manifest->number == 0)
         kv_losses_note(losses, "the MANIFEST", "is missing");
     else if (losses->is_guess || manifest->is_cut_short)
@@ -124,6 +148,7 @@ static enum err begin(const struct kv_store_options *options, const char *direct
     struct kv_recover *recover = *ret_recover = mem_calloc(1, sizeof *recover);
     struct kv_assembly *assembly = &recover->assembly;
     assembly->link = link;
+    assembly->is_only_read = link == KV_LINK_SYMBOLIC;
     assembly->options = (struct kv_store_options){
         .families = options->families,
         .family_count = options->family_count,
@@ -132,9 +157,13 @@ static enum err begin(const struct kv_store_options *options, const char *direct
         .is_clone = true,
     };
     enum err err = kv_source_open(options->directory, &assembly->source);
+    if (assembly->source.is_partial && assembly->is_only_read) {
+        kv_losses_note(&assembly->losses, "its directory", "cannot be listed");
+        err = look_up_files(&assembly->source);
+    }
     if (err == ERR_OK && assembly->source.number_max == 0 &&
         !kv_has_journal_files(options->directory))
-        err = ERR_NOT_FOUND;
+        err = assembly->source.is_partial ? ERR_IO : ERR_NOT_FOUND;
     if (err == ERR_OK)
         err = make_directory(assembly, directory);
     if (err == ERR_OK)
@@ -254,8 +283,9 @@ static enum err find_pointers(struct kv_recover *recover, const char *values, ch
         return ERR_OK;
     struct pointers pointers = {recover, kv_batch_new(), ret_text, text_size};
     struct value_log *log = NULL;
-    enum err err =
-        value_log_open(&(struct value_log_options){.directory = values}, &log, ret_text, text_size);
+    const struct value_log_options options = {.directory = values,
+                                              .is_only_read = recover->assembly.is_only_read};
+    enum err err = value_log_open(&options, &log, ret_text, text_size);
     for (size_t i = 0; i < recover->assembly.losses.range_count && err == ERR_OK; i++)
         err = drop_dangling(&pointers, log, &recover->assembly.losses.ranges[i]);
     if (err == ERR_OK)

@@ -1,10 +1,10 @@
 /* The tolerant reader: whatever can still be read of a store that no process has open, and an
  * account of what cannot.
  *
- * Any of the store's files may be missing, truncated, corrupt or unreadable in places. They are
- * only read. The reader works in a scratch directory, which gets symbolic links to the intact
- * files, a new manifest, and copies of what is intact in the others. Opening reads every SST file
- * once.
+ * Any of the store's files may be missing, truncated, corrupt or unreadable in places, and the
+ * listing of any of its directories may fail. The files are only read. The reader works in a
+ * scratch directory, which gets symbolic links to the intact files, a new manifest, and copies of
+ * what is intact in the others. Opening reads every SST file once.
  *
  * A record that the reader returns was written at some time. It is the newest one of its key, and a
  * key without a record has none, except as `struct kv_losses` says. */
@@ -21,8 +21,9 @@ struct kv_recover;
  * exists, and it must not. `values` is the directory of the value log; NULL: "values" in the store.
  *
  * Damage is no error. ERR_NOT_FOUND: the directory has no file of a store; ERR_NOT_OURS: the store
- * has other families; ERR_ACCESS, ERR_SHORTAGE; ERR_NO_SPACE and ERR_IO are of the scratch
- * directory. The caller makes sure that no process has the store open. */
+ * has other families; ERR_ACCESS, ERR_SHORTAGE; ERR_NO_SPACE is of the scratch
+ * directory, and ERR_IO of that or of a store of which nothing can be read. The caller makes sure
+ * that no process has the store open. */
 enum err kv_recover_open(const struct kv_store_options *options, const char *values,
                          const char *scratch, struct kv_recover **ret_recover, char *ret_text,
                          size_t text_size);

@@ -35,6 +35,9 @@ const char *kv_path(const char *directory, const char *name, char path[PATH_MAX]
 
 static void add_number(struct kv_source *source, struct kv_numbers *numbers, uint64_t number)
 {
+    for (size_t i = 0; source->is_partial && i < numbers->count; i++)
+        if (numbers->items[i] == number)
+            return;
     numbers->items = mem_realloc(numbers->items, (numbers->count + 1) * sizeof number);
     size_t at = numbers->count++;
     for (; at > 0 && numbers->items[at - 1] > number; at--)
@@ -58,15 +61,26 @@ static void add_name(struct kv_source *source, const char *found)
 enum err kv_source_open(const char *directory, struct kv_source *ret_source)
 {
     *ret_source = (struct kv_source){0};
-    DIR *names = realpath(directory, ret_source->directory) == NULL ? NULL : opendir(directory);
-    if (names == NULL)
+    if (realpath(directory, ret_source->directory) == NULL)
         return err_of_errno(errno);
-    errno = 0;
-    for (struct dirent *entry; (entry = readdir(names)) != NULL; errno = 0)
-        add_name(ret_source, entry->d_name);
-    enum err err = errno == 0 ? ERR_OK : ERR_IO;
-    (void)closedir(names);
+    DIR *names = opendir(directory);
+    enum err err = names == NULL ? err_of_errno(errno) : ERR_OK;
+    if (names != NULL) {
+        errno = 0;
+        for (struct dirent *entry; (entry = readdir(names)) != NULL; errno = 0)
+            add_name(ret_source, entry->d_name);
+        err = errno == 0 ? ERR_OK : ERR_IO;
+        (void)closedir(names);
+    }
+    ret_source->is_partial = err == ERR_IO;
     return err;
+}
+
+void kv_source_look_up(struct kv_source *source, const char *name)
+{
+    char path[PATH_MAX];
+    if (access(kv_path(source->directory, name, path), F_OK) == 0)
+        add_name(source, name);
 }
 
 void kv_source_release(struct kv_source *source)
@@ -91,13 +105,12 @@ static enum err read_bytes(int fd, const char *directory, size_t length, struct 
     return err;
 }
 
-enum err kv_file_read(const char *directory, const char *name, struct kv_file *ret_file)
+static enum err read_file(const char *path, const char *directory, struct kv_file *ret_file)
 {
-    char path[PATH_MAX];
     struct stat status;
     enum err err = ERR_OK;
     *ret_file = (struct kv_file){0};
-    int fd = open(kv_path(directory, name, path), O_RDONLY | O_CLOEXEC);
+    int fd = open(path, O_RDONLY | O_CLOEXEC);
     if (fd >= 0 && fstat(fd, &status) == 0) {
         err = read_bytes(fd, directory, (size_t)status.st_size, ret_file);
     } else {
@@ -109,6 +122,19 @@ enum err kv_file_read(const char *directory, const char *name, struct kv_file *r
     if (fd >= 0)
         close(fd);
     return err == ERR_CORRUPT ? ERR_OK : err;
+}
+
+enum err kv_file_read(const char *directory, const char *name, struct kv_file *ret_file)
+{
+    char path[PATH_MAX];
+    return read_file(kv_path(directory, name, path), directory, ret_file);
+}
+
+enum err kv_source_read(const struct kv_source *source, const char *name, struct kv_file *ret_file)
+{
+    char path[PATH_MAX];
+    return read_file(kv_path(source->directory, name, path),
+                     source->is_partial ? NULL : source->directory, ret_file);
 }
 
 enum err kv_file_write(const char *directory, const char *name, struct slice bytes)

@@ -19,10 +19,13 @@ struct kv_source {
     struct kv_numbers logs;
     struct kv_numbers manifests;
     uint64_t number_max; /* of all these */
+    bool is_partial;     /* the listing has failed, so there may be more files */
 };
 
 /* Lists the directory. Errors as of err_of_errno; the caller releases the source in any case. */
 enum err kv_source_open(const char *directory, struct kv_source *ret_source);
+/* Adds the file if it can be reached by its name. */
+void kv_source_look_up(struct kv_source *source, const char *name);
 void kv_source_release(struct kv_source *source);
 
 enum { KV_NAME_BYTES = 64 };
@@ -40,6 +43,8 @@ struct kv_file {
 /* Reads a file from the device. Errors as of disk_read_around; the caller unrefs the bytes in any
  * case. */
 enum err kv_file_read(const char *directory, const char *name, struct kv_file *ret_file);
+/* The same for a file of a source, whose listing may be partial. */
+enum err kv_source_read(const struct kv_source *source, const char *name, struct kv_file *ret_file);
 
 enum kv_link { KV_LINK_HARD, KV_LINK_SYMBOLIC };
 

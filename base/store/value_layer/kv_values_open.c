@@ -56,6 +56,7 @@ static enum err open_log(struct kv_values *values, const struct kv_values_option
         .directory = options->read_only_log != NULL ? options->read_only_log : path,
         .segment_bytes = options->segment_bytes,
         .is_buffered = true,
+        .is_only_read = options->read_only_log != NULL,
         .system = options->system,
     };
     enum err err = value_log_open(&log, &values->log, ret_text, text_size);

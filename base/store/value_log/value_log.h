@@ -61,6 +61,9 @@ struct value_log_options {
     unsigned open_files_max; /* for reading; 0 = 64 */
     /* Small records are written together, and can be read only after value_log_sync. */
     bool is_buffered;
+    /* Nothing is appended or collected. So a listing of the directory may fail: reads go by name.
+     */
+    bool is_only_read;
     const struct value_log_system *system; /* NULL = the kernel */
 };
 

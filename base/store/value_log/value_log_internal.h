@@ -95,7 +95,8 @@ struct collection {
 
 struct value_log {
     char *directory;
-    char *real_directory; /* absolute, without links; NULL: not known */
+    const char *listed_directory; /* for disk_read.h: `directory`, or NULL if its listing failed */
+    char *real_directory;         /* absolute, without links; NULL: not known */
     uint64_t segment_bytes;
     struct value_log_system system;
     enum err latched;

@@ -52,6 +52,7 @@ static struct value_log *log_new(const struct value_log_options *options)
     size_t length = strlen(options->directory) + 1;
     log->directory = mem_alloc(length);
     memcpy(log->directory, options->directory, length);
+    log->listed_directory = log->directory;
     log->segment_bytes = options->segment_bytes;
     log->system = system_of(options->system);
     log->is_buffered = options->is_buffered;
@@ -146,7 +147,10 @@ enum err value_log_open(const struct value_log_options *options, struct value_lo
         log->segment_bytes = segment_bytes_default(options->directory);
     if (err == ERR_OK)
         err = find_segments(log);
-    if (err == ERR_OK) {
+    if (err == ERR_IO && options->is_only_read) {
+        log->listed_directory = NULL;
+        err = ERR_OK;
+    } else if (err == ERR_OK) {
         log->directory_fd = open(log->directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
         err = log->directory_fd < 0 ? err_of_errno(errno) : ERR_OK;
         log->real_directory = realpath(log->directory, NULL);

@@ -97,7 +97,7 @@ static enum err file_take(struct value_log *log, uint64_t id, int *ret_fd,
     (void)pthread_mutex_unlock(&log->mutex);
     *ret_fd = fd;
     *ret_place = place;
-    enum err err = fd >= 0 ? ERR_OK : disk_read_err(log->directory, number);
+    enum err err = fd >= 0 ? ERR_OK : disk_read_err(log->listed_directory, number);
     if (err == ERR_CORRUPT)
         log->unopened_id = id;
     return err;
@@ -131,7 +131,7 @@ static enum err read_file(struct value_log *log, uint64_t id, uint64_t offset, u
     if (!may_read_ahead)
         (void)posix_fadvise(fd, (off_t)offset, (off_t)length, POSIX_FADV_WILLNEED);
     uint64_t begun_us = clock_monotonic_us();
-    err = disk_read(fd, log->directory, offset, into, length);
+    err = disk_read(fd, log->listed_directory, offset, into, length);
     if (err == ERR_OK)
         disk_meter_add(&log->meter, begun_us, clock_monotonic_us(), length);
     file_return(log, fd, place);
@@ -231,10 +231,10 @@ static enum err load_pages(struct value_log *log, int fd, uint64_t offset, size_
     uint8_t last = 0;
     uint64_t begun_us = clock_monotonic_us();
     (void)posix_fadvise(fd, (off_t)offset, (off_t)length, POSIX_FADV_WILLNEED);
-    enum err err = disk_read(fd, log->directory, offset + length - 1, &last, 1);
+    enum err err = disk_read(fd, log->listed_directory, offset + length - 1, &last, 1);
     if (err == ERR_OK && lacks_pages(fd, offset, length)) {
         struct buf *value = buf_new(length);
-        err = disk_read(fd, log->directory, offset, value->data, length);
+        err = disk_read(fd, log->listed_directory, offset, value->data, length);
         buf_unref(value);
     }
     if (err == ERR_OK)

@@ -83,6 +83,34 @@ for fault in empty absent; do
     rm -rf "$work/copy/node/store"
 done
 
+mkdir "$work/disk"
+cp -a "$work/host" "$work/disk/host"
+if mkfs.ext4 -q -b 4096 -d "$work/disk" "$work/image" 512M >/dev/null && rm -r "$work/disk/host" &&
+    mount -o loop,ro "$work/image" "$work/disk" 2>/dev/null; then
+    say "a bad block in each directory of a real disk costs only what is in it"
+    mounts+=("$work/disk")
+    for directory in "" /host /host/node /host/node/store /host/node/store/{journal,values}; do
+        umount "$work/disk"
+        cp --sparse=always "$work/image" "$work/bad-image"
+        dd if=/dev/zero of="$work/bad-image" bs=4096 count=1 conv=notrunc status=none \
+            seek="$(debugfs -R "bmap $directory/. 0" "$work/image" 2>/dev/null)"
+        mount -o loop,ro "$work/bad-image" "$work/disk" || die "mount"
+        rm -rf "$work/out"
+        salvage 8 "$work/disk"
+        no_wrong_file "without $directory"
+        case $directory in
+        */values) reported '[.findings[] | select(.kind != "moved") | [.kind, .key]] == [["missing", "large"]] and .files > 160' ;;
+        */journal) reported '.files > 160 and .missing == 0' ;;
+        *) reported ".files == 0 and any(.findings[]; .kind == \"gap\" and (.reason | contains(\"/disk$directory \")))" ;;
+        esac
+        case $directory in */values | */journal) continue ;; esac
+        salvage 8 "$work/disk" "$work/host"
+        came_out "beside a disk without $directory"
+    done
+else
+    skip_part "a loop device needs root (CAP_SYS_ADMIN)"
+fi
+
 say "values on a disk that is now mounted elsewhere"
 mkdir "$work/values"
 found 1

@@ -113,9 +113,12 @@ static enum cli_exit read_stores(struct cli *cli, const struct sources *sources,
     enum cli_exit exit = stores_open(&stores, sources, target->scratch, &report);
     if (exit == CLI_OK && interrupt_seen())
         exit = CLI_INTERRUPTED;
-    if (exit == CLI_OK && stores.count == 0)
+    if (exit == CLI_OK && stores.count == 0 && stores.has_io_error) {
+        stores_report_unread(&stores, &report);
+        exit = report_end(&report, true);
+    } else if (exit == CLI_OK && stores.count == 0) {
         exit = sources_refuse_none(cli);
-    if (exit == CLI_OK) {
+    } else if (exit == CLI_OK) {
         struct salvage_cluster cluster;
         struct export export;
         salvage_cluster_open(&cluster, &sources->cluster, stores.items, stores.count);

@@ -29,6 +29,11 @@ static bool has_entry(const char *directory, const char *name)
     return lstat(text_format(path, sizeof path, "%s/%s", directory, name), &status) == 0;
 }
 
+static bool is_unreadable(int number)
+{
+    return number != ELOOP && err_of_errno(number) == ERR_IO;
+}
+
 /* ---- what a directory is ---- */
 
 static bool take_owner(void *context, struct slice label)
@@ -88,9 +93,34 @@ static struct source *add(struct sources *sources, const char *path, const struc
     return &sources->items[sources->count++];
 }
 
-static int is_visible(const struct dirent *entry)
+static int compare_names(const void *a, const void *b)
 {
-    return entry->d_name[0] != '.' && strcmp(entry->d_name, "lost+found") != 0;
+    return strcmp(*(char *const *)a, *(char *const *)b);
+}
+
+int sources_list(const char *directory, struct words *ret_names)
+{
+    *ret_names = (struct words){0};
+    DIR *stream = opendir(directory);
+    if (stream == NULL)
+        return errno;
+    errno = 0;
+    for (const struct dirent *entry; (entry = readdir(stream)) != NULL; errno = 0)
+        if (entry->d_name[0] != '.' && strcmp(entry->d_name, "lost+found") != 0)
+            words_add(ret_names, "%s", entry->d_name);
+    int number = errno;
+    (void)closedir(stream);
+    if (ret_names->count > 0)
+        qsort((void *)ret_names->items, ret_names->count, sizeof *ret_names->items, compare_names);
+    return number;
+}
+
+static void add_gap(struct sources *sources, const char *path, int number)
+{
+    words_add(&sources->gaps,
+              "%s cannot be listed (%s), so a node in it may be left out; if there is one, name "
+              "its directory in the command",
+              path, strerror(number));
 }
 
 static bool is_of_use(const struct source *source)
@@ -104,7 +134,12 @@ static enum cli_exit search(const struct cli *cli, struct sources *sources, cons
                             unsigned depth, bool *ret_is_found)
 {
     struct stat status;
-    if (stat(path, &status) != 0 || !S_ISDIR(status.st_mode))
+    if (stat(path, &status) != 0) {
+        if (is_unreadable(errno))
+            add_gap(sources, path, errno);
+        return CLI_OK;
+    }
+    if (!S_ISDIR(status.st_mode))
         return CLI_OK;
     if (access(path, R_OK | X_OK) != 0 && errno == EACCES)
         return cli_error(cli, CLI_FAILED,
@@ -114,19 +149,21 @@ static enum cli_exit search(const struct cli *cli, struct sources *sources, cons
         *ret_is_found = true;
         return CLI_OK;
     }
-    struct dirent **entries = NULL;
-    int count =
-        examine(source) && depth < DEPTH_MAX ? scandir(path, &entries, is_visible, alphasort) : 0;
+    struct words names = {0};
+    int number = examine(source) ? sources_list(path, &names) : 0;
+    if (number != 0) {
+        add_gap(sources, path, number);
+        if (has_entry(path, "node")) /* where catena server has it */
+            words_add(&names, "node");
+    }
     bool is_found = is_of_use(source);
     enum cli_exit exit = CLI_OK;
-    for (int i = 0; i < count; i++) {
-        char *below = cli_format("%s/%s", path, entries[i]->d_name);
-        if (exit == CLI_OK)
-            exit = search(cli, sources, below, depth + 1, &is_found);
+    for (size_t i = 0; i < names.count && depth < DEPTH_MAX && exit == CLI_OK; i++) {
+        char *below = cli_format("%s/%s", path, names.items[i]);
+        exit = search(cli, sources, below, depth + 1, &is_found);
         free(below);
-        free(entries[i]);
     }
-    free((void *)entries);
+    words_release(&names);
     if (!is_found && exit == CLI_OK) /* nothing was added after it */
         free(sources->items[--sources->count].path);
     *ret_is_found = *ret_is_found || is_found;
@@ -135,18 +172,19 @@ static enum cli_exit search(const struct cli *cli, struct sources *sources, cons
 
 static enum cli_exit take_operand(const struct cli *cli, struct sources *sources, const char *path)
 {
-    struct stat status;
-    if (stat(path, &status) != 0)
+    struct stat status = {0};
+    if (stat(path, &status) != 0 && !is_unreadable(errno))
         return cli_error(cli, errno == ENOENT ? CLI_NOT_FOUND : CLI_FAILED,
                          "cannot read %s: %s; name the directories of stopped nodes or hosts", path,
                          strerror(errno));
     bool is_found = false;
+    size_t gap_count = sources->gaps.count;
     enum cli_exit exit = search(cli, sources, path, 0, &is_found);
     struct buf *backup = S_ISREG(status.st_mode) ? read_backup(path) : NULL;
     struct source *source = backup != NULL ? add(sources, path, &status) : NULL;
     if (source != NULL)
         source->backup = buf_ref(backup);
-    if (exit == CLI_OK && !is_found && backup == NULL)
+    if (exit == CLI_OK && !is_found && backup == NULL && sources->gaps.count == gap_count)
         cli_warn(cli, "%s has no data of a node, and is left out; is its disk mounted?", path);
     buf_unref(backup);
     return exit;
@@ -258,7 +296,7 @@ enum cli_exit sources_find(struct cli *cli, struct sources *ret_sources)
         exit = lock(cli, &ret_sources->items[i]);
         ret_sources->node_count += ret_sources->items[i].is_node;
     }
-    if (exit == CLI_OK && ret_sources->node_count == 0)
+    if (exit == CLI_OK && ret_sources->node_count == 0 && ret_sources->gaps.count == 0)
         return sources_refuse_none(cli);
     return exit == CLI_OK ? check_cluster(cli, ret_sources) : exit;
 }
@@ -326,6 +364,7 @@ enum cli_exit sources_check_target(const struct cli *cli, const struct sources *
 
 void sources_release(struct sources *sources)
 {
+    words_release(&sources->gaps);
     for (size_t i = 0; i < sources->count; i++) {
         directory_lock_free(sources->items[i].lock);
         buf_unref(sources->items[i].backup);

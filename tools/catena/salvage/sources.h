@@ -7,6 +7,7 @@
 
 #include "base/daemon/identity.h"
 #include "tools/catena/common/cli.h"
+#include "tools/catena/server/words.h"
 
 /* A directory that was searched, or a file that was named. */
 struct source {
@@ -24,8 +25,12 @@ struct sources {
     size_t count;
     size_t node_count;
     struct uuid cluster; /* zero: no node has an intact identity */
+    struct words gaps;   /* the reason of one for each directory that could not be searched */
 };
 
+/* The entries of a directory, sorted, without hidden ones and lost+found. Returns 0, or the errno
+ * of a listing that has failed: *ret_names then has those before the failure. Release them. */
+int sources_list(const char *directory, struct words *ret_names);
 /* From the operands. Prints the error. Release the sources in any case. */
 enum cli_exit sources_find(struct cli *cli, struct sources *ret_sources);
 /* Prints that there is nothing to read. */

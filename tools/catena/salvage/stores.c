@@ -1,13 +1,13 @@
 #include "tools/catena/salvage/stores.h"
 
 #include <cjson/cJSON.h>
-#include <dirent.h>
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/backup.h"
 #include "base/store/recover/kv_recover.h"
+#include "base/system/file.h"
 #include "chainnode/core/format/gaps.h"
 #include "tools/catena/common/local.h"
 
@@ -37,14 +37,6 @@ static void add(struct stores *stores, struct kv_recover *reader, const struct s
     stores->items[stores->count++] = store;
 }
 
-static void add_unread(struct stores *stores, const struct source *node, const char *why)
-{
-    stores->unread =
-        cli_realloc((void *)stores->unread, (stores->unread_count + 1) * sizeof *stores->unread);
-    stores->unread[stores->unread_count++] = cli_format(
-        "%s/store cannot be read (%s), so writes that only it had are missing", node->path, why);
-}
-
 /* Files that a repair has set aside have no values of their own. Free the result. */
 static char *values_of(const struct sources *sources, const struct source *node, const char *store)
 {
@@ -58,6 +50,33 @@ static char *values_of(const struct sources *sources, const struct source *node,
     return cli_format("%s/store/values", node->path);
 }
 
+/* 0, or the errno with which its listing fails. */
+static int try_listing(const char *directory)
+{
+    struct words names;
+    int number = sources_list(directory, &names);
+    words_release(&names);
+    return number == ENOENT ? 0 : number;
+}
+
+/* The reader finds files by name too. A segment that it cannot find is reported with its objects,
+ * but without its SST files a store may not even show which chains it had. */
+static void report_damage(struct stores *stores, const struct cli *cli, const char *path,
+                          const char *values, const struct kv_losses *losses)
+{
+    if (losses->text[0] != '\0')
+        cli_note(cli, "%s is damaged: %s", path, losses->text);
+    int number = try_listing(values);
+    if (number != 0)
+        cli_warn(cli, "%s cannot be listed (%s); large objects may be missing", values,
+                 strerror(number));
+    number = try_listing(path);
+    if (number != 0 && (losses->is_guess || losses->range_count > 0))
+        words_add(&stores->unread,
+                  "%s cannot be listed (%s), so writes that only it had may be missing", path,
+                  strerror(number));
+}
+
 static enum cli_exit open_store(struct stores *stores, const struct sources *sources,
                                 const struct source *node, const char *name, const char *scratch,
                                 struct report *report)
@@ -69,7 +88,9 @@ static enum cli_exit open_store(struct stores *stores, const struct sources *sou
     struct kv_recover *reader = NULL;
     options.directory = path;
     char *values = values_of(sources, node, path);
-    enum err err = !local_is_directory(path)
+    struct stat status;
+    enum err err = stat(path, &status) != 0 ? err_of_errno(errno)
+                   : !S_ISDIR(status.st_mode)
                        ? ERR_NOT_FOUND
                        : kv_recover_open(&options, values, own_scratch, &reader, text, sizeof text);
     enum cli_exit exit = CLI_OK;
@@ -78,8 +99,8 @@ static enum cli_exit open_store(struct stores *stores, const struct sources *sou
     progress_clear(&report->progress);
     if (err == ERR_OK) {
         add(stores, reader, node, !is_own);
-        if (is_own && kv_recover_losses(reader)->text[0] != '\0')
-            cli_note(report->cli, "%s is damaged: %s", path, kv_recover_losses(reader)->text);
+        if (is_own)
+            report_damage(stores, report->cli, path, values, kv_recover_losses(reader));
     } else if (err == ERR_NO_SPACE) {
         exit = cli_error(report->cli, CLI_NO_SPACE,
                          "no space in %s; make room and run the command again", scratch);
@@ -91,7 +112,9 @@ static enum cli_exit open_store(struct stores *stores, const struct sources *sou
             cli_warn(report->cli, "%s is left out: %s", path, why);
         /* A foreign store without a node's identity is a master's. */
         if (is_own && (err != ERR_NOT_OURS || node->identity.id != 0))
-            add_unread(stores, node, why);
+            words_add(&stores->unread,
+                      "%s cannot be read (%s), so writes that only it had are missing", path, why);
+        stores->has_io_error = stores->has_io_error || err == ERR_IO;
     }
     free(values);
     free(own_scratch);
@@ -100,36 +123,35 @@ static enum cli_exit open_store(struct stores *stores, const struct sources *sou
 }
 
 /* A repair leaves the store that it has replaced, or has not finished, beside the real one. */
-static int is_other_store(const struct dirent *entry)
+static bool is_other_store(const char *name)
 {
-    return strncmp(entry->d_name, "store", strlen("store")) == 0 &&
-           strcmp(entry->d_name, "store") != 0;
+    return strncmp(name, "store", strlen("store")) == 0 && strcmp(name, "store") != 0;
 }
 
 enum cli_exit stores_open(struct stores *stores, const struct sources *sources, const char *scratch,
                           struct report *report)
 {
     enum cli_exit exit = CLI_OK;
-    *stores = (struct stores){0};
+    *stores = (struct stores){.has_io_error = sources->gaps.count > 0};
+    for (size_t i = 0; i < sources->gaps.count; i++)
+        words_add(&stores->unread, "%s", sources->gaps.items[i]);
     families_layout("", CACHE_BYTES, 0, &stores->families);
     for (size_t i = 0, step = 0; i < sources->count && !interrupt_seen(); i++) {
         const struct source *node = &sources->items[i];
-        struct dirent **entries = NULL;
         if (!node->is_node)
             continue;
         report_step(report, "checking node", ++step, sources->node_count);
         if (exit == CLI_OK)
             exit = open_store(stores, sources, node, "store", scratch, report);
-        int count = scandir(node->path, &entries, is_other_store, alphasort);
-        if (count < 0)
+        struct words names;
+        int number = sources_list(node->path, &names);
+        if (number != 0)
             cli_warn(report->cli, "cannot look for older stores in %s: %s", node->path,
-                     strerror(errno));
-        for (int j = 0; j < count; j++) {
-            if (exit == CLI_OK)
-                exit = open_store(stores, sources, node, entries[j]->d_name, scratch, report);
-            free(entries[j]);
-        }
-        free((void *)entries);
+                     strerror(number));
+        for (size_t j = 0; j < names.count && exit == CLI_OK; j++)
+            if (is_other_store(names.items[j]))
+                exit = open_store(stores, sources, node, names.items[j], scratch, report);
+        words_release(&names);
     }
     return exit;
 }
@@ -185,9 +207,9 @@ void stores_note_absent(const struct cli *cli, const struct salvage_cluster *clu
 
 void stores_report_unread(const struct stores *stores, struct report *report)
 {
-    for (size_t i = 0; i < stores->unread_count; i++)
-        report_gap(report,
-                   &(struct salvage_gap){.reason = stores->unread[i], .chain = SALVAGE_NO_CHAIN});
+    for (size_t i = 0; i < stores->unread.count; i++)
+        report_gap(report, &(struct salvage_gap){.reason = stores->unread.items[i],
+                                                 .chain = SALVAGE_NO_CHAIN});
 }
 
 void stores_close(struct stores *stores)
@@ -197,7 +219,5 @@ void stores_close(struct stores *stores)
         cn_gaps_release(&stores->items[i].lost);
     }
     free(stores->items);
-    for (size_t i = 0; i < stores->unread_count; i++)
-        free(stores->unread[i]);
-    free((void *)stores->unread);
+    words_release(&stores->unread);
 }

@@ -11,8 +11,8 @@ struct stores {
     struct families families;
     struct salvage_store *items; /* the context of each is its reader */
     size_t count;
-    char **unread; /* the reason of a gap for each node whose own store has no reader */
-    size_t unread_count;
+    struct words unread; /* the reason of a gap for each store or directory that is left out */
+    bool has_io_error;   /* one of them exists, and cannot be read */
 };
 
 /* The readers make their directories in `scratch`. Prints the error. Close the stores in any case.

@@ -1,5 +1,6 @@
 /* The tolerant reader with the real RocksDB: each file of a store is damaged in each way, and every
  * record is right, or the account says that it may not be. */
+#include <dirent.h>
 #include <errno.h>
 #include <glob.h>
 #include <stdio.h>
@@ -10,8 +11,10 @@
 #include "base/hash.h"
 #include "base/store/journal_layer/kv_journal.h"
 #include "base/store/kv_store_internal.h"
+#include "base/store/rebuild/kv_rebuild.h"
 #include "base/store/recover/kv_recover.h"
 #include "base/store/recover/kv_sst.h"
+#include "base/store/rocksdb/kv_files.h"
 #include "base/system/file.h"
 #include "base/text.h"
 #include "tests/lib/temp_directory.h"
@@ -423,6 +426,77 @@ START_TEST(a_payload_of_a_lost_record_is_not_made_up)
 }
 END_TEST
 
+/* Each listing of this directory fails after so many entries. */
+static struct {
+    ino_t inode;
+    unsigned entries_max;
+    unsigned entries;
+    bool has_failed;
+    bool has_shown_segment;
+} listing;
+
+/* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp): the linker's names */
+struct dirent *__real_readdir(DIR *names);
+struct dirent *__wrap_readdir(DIR *names);
+
+struct dirent *__wrap_readdir(DIR *names)
+{
+    struct stat status;
+    if (fstat(dirfd(names), &status) != 0 || status.st_ino != listing.inode)
+        return __real_readdir(names);
+    listing.entries = telldir(names) == 0 ? 0 : listing.entries;
+    if (listing.entries++ == listing.entries_max) {
+        listing.has_failed = true;
+        errno = EIO;
+        return NULL;
+    }
+    struct dirent *entry = __real_readdir(names);
+    listing.has_shown_segment |= entry != NULL && kv_files_is_named(entry->d_name, "", ".journal");
+    return entry;
+}
+/* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
+
+/* False: the directory has too few entries for that. */
+static bool read_with_failing_listing(const char *name, unsigned entries, struct outcome *ret)
+{
+    char path[PATH_BYTES];
+    struct stat status;
+    ck_assert_int_eq(stat(text_format(path, sizeof path, "%s/%s", directory, name), &status), 0);
+    listing.inode = status.st_ino;
+    listing.entries_max = entries;
+    listing.has_failed = listing.has_shown_segment = false;
+    *ret = read_all(text_format(path, sizeof path, "%s fails after %u entries", name, entries));
+    listing.inode = 0;
+    return listing.has_failed;
+}
+
+START_TEST(a_listing_that_fails_loses_only_what_cannot_be_found_by_name)
+{
+    struct outcome outcome;
+    struct kv_rebuild *rebuild = NULL;
+    struct stat status;
+    make_store(true);
+    unsigned entries = 0;
+    for (; read_with_failing_listing(".", entries, &outcome); entries++)
+        ck_assert(outcome.wrong == 0 && outcome.is_noticed && !outcome.has_lost_writes);
+    ck_assert_uint_gt(entries, 8);
+    for (entries = 0; read_with_failing_listing("values", entries, &outcome); entries++)
+        ck_assert(outcome.wrong == 0 && !outcome.has_lost_writes);
+    ck_assert_uint_gt(entries, 2);
+    for (entries = 0; read_with_failing_listing("journal", entries, &outcome); entries++)
+        ck_assert(outcome.has_lost_writes && (outcome.wrong == 0) == listing.has_shown_segment);
+    ck_assert_uint_gt(entries, 2);
+
+    /* A rebuild replaces the store, so it must not leave out what it has not seen. */
+    ck_assert_int_eq(stat(directory, &status), 0);
+    listing.inode = status.st_ino;
+    listing.entries_max = 3;
+    ck_assert_int_eq(kv_rebuild_begin(&options, &rebuild, NULL, 0), ERR_IO);
+    listing.inode = 0;
+    temp_directory_remove(root);
+}
+END_TEST
+
 START_TEST(what_is_no_such_store_is_refused)
 {
     struct kv_recover *recover = NULL;
@@ -441,4 +515,6 @@ SUITE_MAIN("kv_recover", a_damaged_manifest_loses_nothing,
            files_without_a_manifest_are_ordered_by_their_records,
            a_damaged_table_loses_only_its_bad_blocks, a_damaged_frame_loses_nothing,
            the_records_behind_a_damaged_one_of_the_wal_are_applied,
-           a_payload_of_a_lost_record_is_not_made_up, what_is_no_such_store_is_refused)
+           a_payload_of_a_lost_record_is_not_made_up,
+           a_listing_that_fails_loses_only_what_cannot_be_found_by_name,
+           what_is_no_such_store_is_refused)
