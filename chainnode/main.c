@@ -10,6 +10,7 @@
 #include "base/buf.h"
 #include "base/daemon/daemon.h"
 #include "base/daemon/log.h"
+#include "base/store/space/kv_space.h"
 #include "chainnode/io/node.h"
 #include "chainnode/io/supervisor.h"
 
@@ -76,7 +77,13 @@ int main(int argc, char **argv)
         if (!node_settings_certify(&settings, &text))
             outcome = ARGS_BAD;
     }
-    if (outcome == ARGS_RUN) {
+    if (outcome == ARGS_RUN && kv_space_file_bytes_max() >> 20 < KV_SPACE_FILE_MIB_MIN) {
+        (void)fprintf(stderr,
+                      "catena-node: files are limited to %llu bytes, and a node needs %d MiB; "
+                      "raise ulimit -f, or LimitFSIZE= of the service\n",
+                      (unsigned long long)kv_space_file_bytes_max(), KV_SPACE_FILE_MIB_MIN);
+        status = 1;
+    } else if (outcome == ARGS_RUN) {
         status = settings.foreground_single ? node_run(&settings, -1, 0)
                                             : supervisor_run(&settings, node_run);
         if (status == SUPERVISOR_NO_SPACE)

@@ -4,6 +4,7 @@
 #include "base/bytes.h"
 #include "base/contract.h"
 #include "base/daemon/log.h"
+#include "base/store/space/kv_space.h"
 #include "base/system/clock.h"
 #include "base/text.h"
 #include "base/tls/tls.h"
@@ -17,6 +18,8 @@ void node_halt(struct node *node, enum err err, const char *text)
         return;
     node->is_halted = true;
     node->halt_err = err;
+    if (err == ERR_NO_SPACE) /* RocksDB reports no refusal, and the next start should know of it */
+        kv_space_refused(node->settings->own.directory);
     if (err == ERR_DISK_LOST || err == ERR_NO_SPACE || err == ERR_SHORTAGE)
         node->has_store_failed = true;
     text_format(node->halt_text, sizeof node->halt_text, "%s",
@@ -42,7 +45,7 @@ static void on_halt(struct node *node, const struct cn_effect *effect)
         node_halt(node, err, "a record on disk cannot be read: the node restarts to repair it");
         return;
     }
-    /* A start releases the ballast, and finds out how much space there is (D165). */
+    /* A start releases the ballast (D165). */
     if (effect->err == ERR_NO_SPACE && !atomic_load(&node->stop_asked))
         node->wants_again = true;
     bool is_disk = effect->err == ERR_DISK_LOST || effect->err == ERR_NO_SPACE;

@@ -86,10 +86,15 @@ void families_layout(const char *directory, uint64_t cache_bytes, uint64_t write
     };
 }
 
-void families_make_space(const char *directory)
+void families_make_space(const char *directory, const char *values_dir)
 {
     struct families families;
+    char path[FAMILIES_PATH_BYTES + 32];
     families_layout(directory, 0, 0, &families);
+    kv_space_watch(directory, text_format(path, sizeof path, "%s/quota", families.path));
+    if (values_dir[0] != '\0')
+        kv_space_watch(values_dir,
+                       text_format(path, sizeof path, "%s/quota.values", families.path));
     kv_ballast_halve_if_short(families.path);
 }
 

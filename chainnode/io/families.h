@@ -18,9 +18,10 @@ struct families {
 
 void families_layout(const char *directory, uint64_t cache_bytes, uint64_t write_buffer_bytes,
                      struct families *ret_families);
-/* At a start, once `directory` is locked and before anything is written to it: on a full disk,
- * releases half of the store's ballast file. */
-void families_make_space(const char *directory);
+/* At a start, once `directory` is locked and before anything is written to it: loads the quotas
+ * that earlier starts have found, and on a full disk releases half of the store's ballast file.
+ * `values_dir` may be empty. */
+void families_make_space(const char *directory, const char *values_dir);
 /* Releases all of it, for a recovery or after a start that lacked space. */
 void families_make_all_space(const char *directory);
 /* file_write for a small file that a repair needs. On a full disk it gets space from the ballast

@@ -63,6 +63,7 @@ static void look_at_values_disk(struct node *node, uint64_t written_bytes)
     space->store_spare_bytes = kv_store_spare_bytes(node->store, true);
     space->submitted_bytes = node->space.submitted_bytes;
     space_take(space, node->now_us, total_bytes, free_bytes, written_bytes);
+    kv_space_set_reserve(directory, space_reserve_bytes(space));
     kv_store_set_values_share(node->store, space_reclaim_share(space));
 }
 
@@ -74,6 +75,12 @@ static void step_space(struct node *node)
     uint64_t free_bytes;
     if (!space_wants_look(space, node->now_us))
         return;
+    if (kv_space_is_oversized() && !node->is_halted) {
+        log_warning("quota_found", "dir=%s", node->settings->own.directory);
+        node->runs_again = true;
+        node_halt(node, ERR_QUOTA, NULL);
+        return;
+    }
     /* Before the file system is asked: what is written in between counts twice, not never. */
     uint64_t written_bytes = store_writer_stats(node->writer).bytes;
     if (kv_space_get(node->settings->own.directory, &total_bytes, &free_bytes) != ERR_OK) {
@@ -83,6 +90,7 @@ static void step_space(struct node *node)
     space->store_needs_bytes = kv_store_reserve_bytes(node->store);
     space->store_spare_bytes = kv_store_spare_bytes(node->store, false);
     space_take(space, node->now_us, total_bytes, free_bytes, written_bytes);
+    kv_space_set_reserve(node->settings->own.directory, space_reserve_bytes(space));
     kv_store_set_reclaim_share(node->store, space_reclaim_share(space));
     look_at_values_disk(node, written_bytes);
     const struct space *limiting = space_limiting(space, &node->values_space);

@@ -136,7 +136,7 @@ struct node {
     bool has_store_failed; /* it must not be touched again, not even to close it */
     bool has_damage;       /* the verifier knows of some */
     bool can_rebuild;      /* an order to write the store anew may be given (rebuild.h) */
-    bool is_renumbered;    /* the worker runs again, with a higher incarnation (own_disk.h) */
+    bool runs_again;       /* the worker starts again in this process (own_disk.h, D165) */
     bool wants_again;      /* the process begins again */
     char halt_text[512];
     bool rebuild_lacked_space;   /* the rewrite at this start failed for that reason */

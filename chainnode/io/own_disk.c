@@ -38,7 +38,7 @@ void own_disk_on_reply(struct node *node, const struct wire_beat_reply *reply)
         reply->incarnation_above <= identity->incarnation || reply->incarnation_above > INT64_MAX)
         return;
     enum err err = identity_skip_past(identity, reply->incarnation_above, text, sizeof text);
-    node->is_renumbered = err == ERR_OK;
+    node->runs_again = err == ERR_OK;
     if (err == ERR_OK)
         log_warning("former_disk",
                     "dir=%s text=\"this node ran on another disk meanwhile; it restarts and "

@@ -11,7 +11,7 @@ struct wire_beat_reply;
 /* Call between identity_open and identity_start. */
 void own_disk_log_if_empty(const struct identity *identity);
 /* Call before the core sees the reply. If the masters ask for a higher incarnation, stores it and
- * halts the node with is_renumbered set. */
+ * halts the node with runs_again set. */
 void own_disk_on_reply(struct node *node, const struct wire_beat_reply *reply);
 /* Call once the store is open for good: a recovery replaces its folders. */
 void own_disk_watch(struct node *node);

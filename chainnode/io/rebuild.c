@@ -7,6 +7,7 @@
 #include "base/contract.h"
 #include "base/daemon/args.h"
 #include "base/daemon/log.h"
+#include "base/store/space/kv_space.h"
 #include "base/system/file.h"
 #include "base/text.h"
 #include "chainnode/io/families.h"
@@ -121,6 +122,8 @@ enum err rebuild_run(const struct rebuild_options *options, struct rebuild_resul
         }
         ret_result->has_failed = err != ERR_OK && !(is_probe && err == ERR_NOT_FOUND);
         ret_result->lacked_space = err == ERR_NO_SPACE;
+        if (err == ERR_NO_SPACE)
+            kv_space_refused(options->directory);
         /* RocksDB would delete newer files, or the next start would drop all that is written. */
         if (ret_result->has_failed && (is_forced || kv_rebuild_is_whole(families.path)))
             return err;

@@ -309,10 +309,7 @@ static enum err start_identity(struct worker *worker)
         return err;
     ready_clear(settings->own.directory);
     own_disk_log_if_empty(node->identity);
-    kv_space_watch(settings->own.directory, settings->reserve_bytes);
-    if (settings->values_dir[0] != '\0')
-        kv_space_watch(settings->values_dir, settings->reserve_bytes);
-    families_make_space(settings->own.directory);
+    families_make_space(settings->own.directory, settings->values_dir);
     if (uuid_is_zero(&node->identity->cluster)) {
         struct uuid cluster;
         err = learn_cluster(settings, &node->stop_asked, &cluster);
@@ -348,10 +345,8 @@ static enum err start_rebuild(struct worker *worker, enum rebuild_cause cause)
     rebuild_log(settings->own.directory, result, text);
     /* Once more only if there is something new to salvage. */
     worker->node.can_rebuild = !result->has_failed || result->unread_count > 0;
-    uint64_t total_bytes;
-    worker->node.rebuild_lacked_space =
-        result->lacked_space && kv_space_get(settings->own.directory, &total_bytes,
-                                             &worker->node.rebuild_free_bytes) == ERR_OK;
+    worker->node.rebuild_lacked_space = result->lacked_space;
+    worker->node.rebuild_free_bytes = kv_space_free_bytes(settings->own.directory);
     return err;
 }
 
@@ -738,7 +733,7 @@ static void reload(void *context)
 }
 
 static int run_once(const struct node_settings *settings, int report_fd, uint32_t supervisor_pid,
-                    bool *ret_again)
+                    bool is_first, bool *ret_again)
 {
     char why[THREAD_ROOM_TEXT_BYTES];
     if (!thread_room_is_there(THREAD_ROOM_SERVER, why)) {
@@ -761,8 +756,12 @@ static int run_once(const struct node_settings *settings, int report_fd, uint32_
     int status = 0;
     enum err err = start(worker);
     if (err == ERR_NO_SPACE)
-        families_make_all_space(settings->own.directory);
-    if (err != ERR_OK) {
+        kv_space_refused(settings->own.directory);
+    if (err == ERR_NO_SPACE && is_first) {
+        node->runs_again = true; /* it may have found a quota, and then releases ballast */
+    } else if (err != ERR_OK) {
+        if (err == ERR_NO_SPACE)
+            families_make_all_space(settings->own.directory);
         (void)fprintf(stderr, "catena-node: %s%s\n", worker->text,
                       err == ERR_NO_SPACE ? "; free disk space or raise the quota" : "");
         status =
@@ -772,14 +771,14 @@ static int run_once(const struct node_settings *settings, int report_fd, uint32_
                  settings->own.id, (unsigned long long)node->identity->incarnation,
                  node->worker_pid, supervisor_pid, node->address, settings->own.directory);
         node_loop(node);
-        if (node->is_halted && !node->is_renumbered) {
+        if (node->is_halted && !node->runs_again) {
             log_error("halted", "err=%s", err_name(node->halt_err));
             (void)fprintf(stderr, "catena-node: %s\n", node->halt_text);
             status = node->wants_again ? SUPERVISOR_AGAIN : 1;
         }
     }
     stop(worker);
-    *ret_again = node->is_renumbered && !atomic_load(&node->stop_asked);
+    *ret_again = node->runs_again && !atomic_load(&node->stop_asked);
     daemon_stop_end(&worker->stop);
     log_info("stopped", "status=%d", status);
     turn_release(&node->turn);
@@ -790,9 +789,9 @@ static int run_once(const struct node_settings *settings, int report_fd, uint32_
 /* Again in the same process: a supervisor or --ready-fd still waits for the first start. */
 int node_run(const struct node_settings *settings, int report_fd, uint32_t supervisor_pid)
 {
-    for (;;) {
+    for (bool is_first = true;; is_first = false) {
         bool again = false;
-        int status = run_once(settings, report_fd, supervisor_pid, &again);
+        int status = run_once(settings, report_fd, supervisor_pid, is_first, &again);
         if (!again)
             return status;
     }

@@ -17,8 +17,7 @@
 #include "base/system/file.h"
 #include "base/text.h"
 
-/* Below this many segments of free space nothing is reserved: tables need what is left. */
-enum { RESERVE_FREE_TIMES = 4, PAGE_BYTES = 4096 };
+enum { PAGE_BYTES = 4096, OVERRUN_BYTES = 8 << 20 };
 
 struct journal {
     char *directory;
@@ -130,9 +129,12 @@ static int write_record(const struct journal *journal, int fd, struct journal_he
         int number = written < 0 ? errno : EIO;
         if (written < 0 && number == EINTR)
             continue;
-        if (written < 0 && err_of_errno(number) == ERR_NO_SPACE && journal->make_space != NULL &&
-            journal->make_space(journal->context, end - (uint64_t)offset))
-            continue;
+        if (err_of_errno(number) == ERR_NO_SPACE) {
+            kv_space_refused(journal->directory);
+            if (journal->make_space != NULL &&
+                journal->make_space(journal->context, end - (uint64_t)offset))
+                continue;
+        }
         if (written <= 0)
             return number;
         offset += written;
@@ -219,21 +221,25 @@ enum err journal_sync(struct journal *journal)
 
 /* ---- segments ---- */
 
+/* A much larger file is from before a quota was found, and would take too much of it. */
+static bool is_reusable(const struct journal *journal, const char *path)
+{
+    struct stat status;
+    /* With another name it is still a segment of another store (kv_assembly.h). */
+    return lstat(path, &status) == 0 && status.st_nlink == 1 && !S_ISLNK(status.st_mode) &&
+           (uint64_t)status.st_size <= (2 * journal->segment_bytes) + OVERRUN_BYTES;
+}
+
 /* Space that is there already makes a sync cheaper; a file that was used before is cheaper still,
  * for its blocks have been written. */
 static int open_spare(const struct journal *journal, const char *path)
 {
     struct stat status;
-    /* With another name it is still a segment of another store (kv_assembly.h). */
-    if (lstat(path, &status) == 0 && (status.st_nlink > 1 || S_ISLNK(status.st_mode)) &&
-        unlink(path) != 0)
+    if (lstat(path, &status) == 0 && !is_reusable(journal, path) && unlink(path) != 0)
         return -1;
     int fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
-    if (fd < 0 || fstat(fd, &status) != 0 || (uint64_t)status.st_size >= journal->segment_bytes)
-        return fd;
-    if (kv_space_has(journal->directory, RESERVE_FREE_TIMES * journal->segment_bytes) &&
-        fallocate(fd, 0, 0, (off_t)journal->segment_bytes) != 0)
-        (void)!ftruncate(fd, 0); /* what it got before it failed */
+    if (fd >= 0 && fstat(fd, &status) == 0 && (uint64_t)status.st_size < journal->segment_bytes)
+        kv_space_preallocate(journal->directory, fd, journal->segment_bytes);
     return fd;
 }
 
@@ -246,7 +252,8 @@ static void drop_older(struct journal *journal, uint64_t oldest)
     (void)journal_spare_path(journal->directory, spare);
     for (; journal->oldest < oldest; journal->oldest++) {
         (void)journal_path(journal->directory, journal->oldest, path);
-        if (!has_spare && journal->oldest > journal->unfit && rename(path, spare) == 0)
+        if (!has_spare && journal->oldest > journal->unfit && is_reusable(journal, path) &&
+            rename(path, spare) == 0)
             has_spare = true;
         else
             (void)unlink(path);

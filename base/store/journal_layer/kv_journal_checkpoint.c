@@ -16,11 +16,9 @@ enum {
 
 uint64_t kv_journal_segment_bytes(const struct kv_journal *journal)
 {
-    uint64_t total = 0;
-    uint64_t available = 0;
+    uint64_t total = kv_space_sizing_bytes(kv_rocksdb_directory(journal->db));
     uint64_t bytes = kv_rocksdb_write_buffer_bytes(journal->db);
-    if (kv_space_get(kv_rocksdb_directory(journal->db), &total, &available) == ERR_OK &&
-        bytes > total / SEGMENTS_PER_DISK)
+    if (bytes > total / SEGMENTS_PER_DISK)
         bytes = total / SEGMENTS_PER_DISK;
     return bytes < SEGMENT_BYTES_MIN ? SEGMENT_BYTES_MIN : bytes;
 }

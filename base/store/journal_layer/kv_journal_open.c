@@ -174,19 +174,12 @@ static enum err take_rows(struct kv_journal *journal, char *ret_text, size_t tex
     return err;
 }
 
-static bool has_room(const struct kv_journal *journal)
-{
-    uint64_t total = 0;
-    uint64_t available = 0;
-    return kv_space_get(kv_rocksdb_directory(journal->db), &total, &available) != ERR_OK ||
-           available >= ROOM_SEGMENTS * kv_journal_segment_bytes(journal);
-}
-
 static enum err begin(struct kv_journal *journal, const char *directory, char *ret_text,
                       size_t text_size)
 {
     const struct journal_end nothing = {0};
-    if (!has_room(journal))
+    if (kv_space_free_bytes(kv_rocksdb_directory(journal->db)) <
+        ROOM_SEGMENTS * kv_journal_segment_bytes(journal))
         return explain(ERR_NO_SPACE, "cannot begin yet", ret_text, text_size);
     enum err err = kv_rocksdb_sync_wal(journal->db, ret_text, text_size);
     if (err == ERR_OK)

@@ -15,7 +15,8 @@
 
 enum { STAT_BLOCK_BYTES = 512, PIECE_SHARE = 8, PIECE_BYTES_MIN = 256 << 10 };
 
-/* The files "ballast", "ballast.1" and so on. Only btrfs gets more than one. */
+/* The files "ballast", "ballast.1" and so on. There is one, except on btrfs and under a limit on
+ * file size. */
 struct pieces {
     unsigned count;
     uint64_t bytes;
@@ -75,8 +76,8 @@ static bool needs_pieces(const char *directory)
 static int grow(const char *directory, uint64_t bytes)
 {
     char path[PATH_MAX];
-    uint64_t piece_bytes =
-        needs_pieces(directory) ? MAX(PIECE_BYTES_MIN, bytes / PIECE_SHARE) : UINT64_MAX;
+    uint64_t piece_bytes = needs_pieces(directory) ? bytes / PIECE_SHARE : UINT64_MAX;
+    piece_bytes = MAX(PIECE_BYTES_MIN, MIN(piece_bytes, kv_space_file_bytes_max()));
     struct pieces pieces = pieces_of(directory);
     int number = 0;
     while (number == 0 && pieces.bytes < bytes) {

@@ -104,19 +104,9 @@ static uint64_t less(uint64_t a, uint64_t b)
     return a > b ? a - b : 0;
 }
 
-/* A file system that does not tell its size counts as large and empty. */
-static void disk_space(const char *directory, uint64_t *ret_total, uint64_t *ret_free)
-{
-    if (kv_space_get(directory, ret_total, ret_free) != ERR_OK || *ret_total == 0)
-        *ret_total = *ret_free = UINT64_MAX / 2;
-}
-
 static uint64_t free_bytes(const struct kv_headroom *headroom)
 {
-    uint64_t total = 0;
-    uint64_t available = 0;
-    disk_space(kv_rocksdb_directory(headroom->db), &total, &available);
-    return available;
+    return kv_space_free_bytes(kv_rocksdb_directory(headroom->db));
 }
 
 /* ---- opening ---- */
@@ -142,9 +132,8 @@ struct kv_headroom *kv_headroom_new(struct kv_rocksdb_options *options, uint64_t
 {
     const char *directory = options->directory;
     struct kv_headroom *headroom = mem_calloc(1, sizeof *headroom);
-    uint64_t total = 0;
-    uint64_t available = 0;
-    disk_space(directory, &total, &available);
+    uint64_t total = kv_space_sizing_bytes(directory);
+    uint64_t available = kv_space_free_bytes(directory);
     headroom->table_bytes =
         larger(TABLE_BYTES_MIN, smaller(total / TABLES_PER_DISK, TABLE_BYTES_MAX));
     headroom->compaction_bytes_max =
@@ -406,10 +395,10 @@ bool kv_headroom_claim_flush(struct kv_headroom *headroom, uint64_t added_bytes)
     lock(headroom);
     uint64_t ahead_bytes = memory + added_bytes + BALLAST_HEADROOMS * headroom->needed_bytes;
     unlock(headroom);
-    /* RocksDB must not be the one that finds a quota. Close to a known one the estimate is not good
-     * enough, for btrfs also charges for overwritten parts of the journal. */
+    /* Close to a known quota the estimate is not good enough, because btrfs also charges for
+     * overwritten parts of the journal. */
     const char *directory = kv_rocksdb_directory(headroom->db);
-    if (!kv_space_has(directory, ahead_bytes) && !kv_rocksdb_is_busy(headroom->db))
+    if (free_bytes(headroom) < ahead_bytes && !kv_rocksdb_is_busy(headroom->db))
         kv_space_recheck(directory, true);
     return kv_headroom_claim(headroom, memory + added_bytes + overhead);
 }
@@ -466,7 +455,6 @@ bool kv_headroom_release(void *context, uint64_t bytes)
 {
     struct kv_headroom *headroom = context;
     lock(headroom);
-    kv_space_refused(kv_rocksdb_directory(headroom->db));
     uint64_t before = headroom->ballast_bytes;
     resize_ballast(headroom, less(before, bytes + STEP_BYTES));
     headroom->claimed_until_us = clock_monotonic_us() + CLAIM_US;

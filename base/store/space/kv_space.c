@@ -4,11 +4,11 @@
 #include <fcntl.h>
 #include <fts.h>
 #include <limits.h>
-#include <linux/magic.h>
 #include <pthread.h>
+#include <stdlib.h>
 #include <string.h>
+#include <sys/resource.h>
 #include <sys/stat.h>
-#include <sys/vfs.h>
 #include <unistd.h>
 
 #include "base/buf.h"
@@ -29,18 +29,28 @@ enum {
     BISECTIONS = 3,        /* so a measurement is at most an eighth too low */
     RAISE_BYTES = 1 << 20, /* a smaller raise is not looked for */
     REACH_RESERVES = 4,
-    /* Others see a probe in statvfs while it lasts, so it takes at most this share of what is free.
-     */
-    AHEAD_SHARE = 8,
-    MEASURE_SHARE = 2,
+    MEASURE_SHARE = 2, /* of what statvfs shows as free: others see a probe while it lasts */
+    CLOSE_RESERVES = 2,
+    RECHECK_US = 3000000,
+    RECHECK_BYTES_PER_US = 4, /* large probes are rare, because an SSD discards what they free */
+    LIMIT_TEXT_BYTES = 32,
+
+    /* With less free space than so many times its size, a file is not preallocated: flushes and
+     * deletions need what is left. */
+    PREALLOCATE_FREE_TIMES = 4,
+    SIZING_FILES = 16, /* a segment is at most 1/64 of the disk, so 1/4 of the largest file */
 };
+
+#define REACH_BYTES ((uint64_t)KV_SPACE_REACH_GIB << 30)
+#define UNKNOWN_DISK_BYTES (1ULL << 40)
 
 struct disk {
     dev_t device;
     char roots[WATCHED_MAX][PATH_MAX]; /* probes go to the first */
     unsigned root_count;
-    uint64_t reach_bytes;
-    bool is_memory; /* tmpfs, where a probe costs as much as a write */
+    char limit_path[PATH_MAX];
+    uint64_t sized_bytes; /* the disk's size at the store's start; 0 if it had a limit then */
+    _Atomic uint64_t reserve_bytes;
 
     pthread_mutex_t probing; /* taken before `counting` */
     uint64_t recheck_us;
@@ -133,6 +143,31 @@ void kv_space_changed(bool is_urgent)
             count(&disks[i]);
 }
 
+/* ---- the limit's file ---- */
+
+/* 0: there is none. It has no checksum: a refusal corrects a number that is too high, and a check
+ * one that is too low. */
+static uint64_t saved_limit(const struct disk *disk)
+{
+    char text[LIMIT_TEXT_BYTES] = "";
+    struct buf *file = NULL;
+    if (file_read(disk->limit_path, sizeof text - 1, &file) == ERR_OK)
+        memcpy(text, file->data, file->length);
+    buf_unref(file);
+    return strtoull(text, NULL, 10);
+}
+
+/* Right after a refusal there may be no space for the file. The next check tries again. */
+static void save_limit(const struct disk *disk)
+{
+    char text[LIMIT_TEXT_BYTES];
+    uint64_t bytes = disk->limit_bytes;
+    uint64_t saved = saved_limit(disk);
+    text_format(text, sizeof text, "%llu\n", (unsigned long long)bytes);
+    if (less(saved, bytes) + less(bytes, saved) >= SLACK_BYTES)
+        (void)file_write(disk->limit_path, slice_of_text(text));
+}
+
 /* ---- probing; all with `probing` ---- */
 
 static int open_nameless(const char *directory)
@@ -182,14 +217,16 @@ static bool is_refused(const struct disk *disk, int (*take)(int fd, uint64_t byt
 
 static uint64_t probe_bytes_max(const struct disk *disk)
 {
-    return smaller(disk->reach_bytes, shown_free_bytes(disk) / MEASURE_SHARE);
+    uint64_t bytes = smaller(disk->reserve_bytes, UINT64_MAX / REACH_RESERVES) * REACH_RESERVES;
+    return smaller(bytes > REACH_BYTES ? bytes : REACH_BYTES,
+                   shown_free_bytes(disk) / MEASURE_SHARE);
 }
 
 /* From below, because a refusal costs btrfs a commit, and a success costs nothing. */
 static void measure(struct disk *disk)
 {
     uint64_t bytes_max = probe_bytes_max(disk);
-    disk->recheck_us = clock_monotonic_us() + KV_SPACE_RECHECK_US;
+    disk->recheck_us = clock_monotonic_us() + RECHECK_US;
     if (bytes_max < FIRST_PROBE_BYTES)
         return; /* statvfs shows the disk as full itself */
     count(disk);
@@ -203,6 +240,7 @@ static void measure(struct disk *disk)
     }
     if (granted == bytes_max) {
         disk->has_limit = false;
+        (void)unlink(disk->limit_path);
         return;
     }
     for (unsigned i = 0; i < BISECTIONS && granted > 0; i++) {
@@ -216,15 +254,17 @@ static void measure(struct disk *disk)
         return; /* another program has filled the disk meanwhile */
     disk->limit_bytes = used_bytes + granted;
     disk->has_limit = true;
+    save_limit(disk);
 }
 
 /* ---- for the store and its owner ---- */
 
-void kv_space_watch(const char *directory, uint64_t reserve_bytes)
+void kv_space_watch(const char *directory, const char *limit_path)
 {
     struct stat status;
-    struct statfs system;
-    if (stat(directory, &status) != 0 || statfs(directory, &system) != 0)
+    uint64_t total = 0;
+    uint64_t available = 0;
+    if (stat(directory, &status) != 0 || host_disk_space(directory, &total, &available) != ERR_OK)
         return; /* the caller is about to find that out */
     struct disk *disk = disk_of(directory);
     if (disk == NULL) {
@@ -232,24 +272,27 @@ void kv_space_watch(const char *directory, uint64_t reserve_bytes)
             return; /* something else was mounted there since the first time */
         disk = &disks[disk_count++];
         disk->device = status.st_dev;
-        disk->is_memory = system.f_type == TMPFS_MAGIC;
+        text_format(disk->limit_path, PATH_MAX, "%s", limit_path);
+        disk->limit_bytes = saved_limit(disk);
+        disk->has_limit = disk->limit_bytes > 0;
         int failed = pthread_mutex_init(&disk->probing, NULL);
         failed |= pthread_mutex_init(&disk->counting, NULL);
         PRE(failed == 0);
     }
+    disk->sized_bytes = disk->has_limit ? 0 : total;
     for (unsigned i = 0; i < disk->root_count; i++)
         if (strcmp(disk->roots[i], directory) == 0)
             return;
     PRE(disk->root_count < WATCHED_MAX);
     text_format(disk->roots[disk->root_count++], PATH_MAX, "%s", directory);
-    disk->reach_bytes = (uint64_t)KV_SPACE_REACH_GIB << 30;
-    if (reserve_bytes > disk->reach_bytes / REACH_RESERVES)
-        disk->reach_bytes = smaller(reserve_bytes, UINT64_MAX / REACH_RESERVES) * REACH_RESERVES;
-    if (disk->has_limit)
-        kv_space_refused(directory); /* it was measured without this directory */
-    else
-        (void)kv_space_has(directory,
-                           smaller(disk->reach_bytes, shown_free_bytes(disk) / AHEAD_SHARE));
+    kv_space_changed(true);
+}
+
+void kv_space_set_reserve(const char *directory, uint64_t bytes)
+{
+    struct disk *disk = limited_disk_of(directory);
+    if (disk != NULL)
+        disk->reserve_bytes = bytes;
 }
 
 enum err kv_space_get(const char *directory, uint64_t *ret_total, uint64_t *ret_free)
@@ -264,29 +307,49 @@ enum err kv_space_get(const char *directory, uint64_t *ret_total, uint64_t *ret_
     return err;
 }
 
-static bool seems_free(const char *directory, uint64_t bytes)
+uint64_t kv_space_free_bytes(const char *directory)
 {
     uint64_t total = 0;
     uint64_t available = 0;
-    return kv_space_get(directory, &total, &available) == ERR_OK && available >= bytes;
+    return kv_space_get(directory, &total, &available) == ERR_OK && total > 0 ? available
+                                                                              : UINT64_MAX / 2;
 }
 
-bool kv_space_has(const char *directory, uint64_t bytes)
+uint64_t kv_space_file_bytes_max(void)
 {
-    if (!seems_free(directory, bytes))
-        return false;
-    struct disk *disk = disk_of(directory);
-    if (disk == NULL || disk->is_memory)
-        return true;
-    (void)pthread_mutex_lock(&disk->probing);
-    /* RocksDB may be writing, and a probe that just fits would leave it nothing. */
-    uint64_t bytes_max = disk->has_limit ? left_bytes(disk) / AHEAD_SHARE : bytes;
-    bool is_less = is_refused(
-        disk, allocate, smaller(smaller(bytes, bytes_max), shown_free_bytes(disk) / AHEAD_SHARE));
-    if (is_less)
-        measure(disk);
-    (void)pthread_mutex_unlock(&disk->probing);
-    return !is_less;
+    struct rlimit limit;
+    return getrlimit(RLIMIT_FSIZE, &limit) == 0 ? limit.rlim_cur : UINT64_MAX;
+}
+
+uint64_t kv_space_sizing_bytes(const char *directory)
+{
+    uint64_t total = 0;
+    uint64_t available = 0;
+    if (kv_space_get(directory, &total, &available) != ERR_OK || total == 0)
+        total = UNKNOWN_DISK_BYTES;
+    uint64_t file_bytes = kv_space_file_bytes_max();
+    return file_bytes < total / SIZING_FILES ? file_bytes * SIZING_FILES : total;
+}
+
+bool kv_space_is_oversized(void)
+{
+    for (unsigned i = 0; i < WATCHED_MAX; i++)
+        if (disks[i].has_limit &&
+            disks[i].limit_bytes < smaller(REACH_BYTES, disks[i].sized_bytes / 2))
+            return true;
+    return false;
+}
+
+/* Not posix_fallocate, which writes every block where the file system cannot allocate. */
+void kv_space_preallocate(const char *directory, int fd, uint64_t bytes)
+{
+    if (bytes == 0 || kv_space_free_bytes(directory) / PREALLOCATE_FREE_TIMES < bytes)
+        return;
+    int number = allocate(fd, bytes);
+    if (number != 0)
+        (void)!ftruncate(fd, 0); /* what it got before it failed */
+    if (err_of_errno(number) == ERR_NO_SPACE)
+        kv_space_refused(directory);
 }
 
 uint64_t kv_space_shared_bytes(const char *directory)
@@ -308,8 +371,6 @@ void kv_space_refused(const char *directory)
 static bool is_limit_wrong(const struct disk *disk)
 {
     uint64_t left = left_bytes(disk);
-    if (left >= disk->reach_bytes)
-        return false;
     uint64_t more = smaller(left + left / 2 + RAISE_BYTES, probe_bytes_max(disk));
     return is_refused(disk, allocate, smaller(left, more) / 2) || !is_refused(disk, allocate, more);
 }
@@ -320,10 +381,14 @@ void kv_space_recheck(const char *directory, bool is_urgent)
     if (disk == NULL)
         return;
     (void)pthread_mutex_lock(&disk->probing);
-    if (is_urgent || clock_monotonic_us() >= disk->recheck_us) {
-        disk->recheck_us = clock_monotonic_us() + KV_SPACE_RECHECK_US;
-        if (is_urgent || is_limit_wrong(disk))
-            measure(disk);
-    }
+    uint64_t left = left_bytes(disk);
+    bool is_due = less(left, SLACK_BYTES) / CLOSE_RESERVES <= disk->reserve_bytes &&
+                  clock_monotonic_us() >= disk->recheck_us;
+    if (is_due)
+        disk->recheck_us = clock_monotonic_us() + RECHECK_US + left / RECHECK_BYTES_PER_US;
+    if (is_urgent || (is_due && is_limit_wrong(disk)))
+        measure(disk);
+    else if (is_due)
+        save_limit(disk);
     (void)pthread_mutex_unlock(&disk->probing);
 }

@@ -35,16 +35,6 @@ static uint64_t smaller(uint64_t a, uint64_t b)
     return a < b ? a : b;
 }
 
-/* A file system that does not tell its size counts as large and empty. */
-static uint64_t free_bytes(const struct kv_values_disk *disk)
-{
-    uint64_t total = 0;
-    uint64_t available = 0;
-    return kv_space_get(disk->directory, &total, &available) == ERR_OK && total > 0
-               ? available
-               : UINT64_MAX / 2;
-}
-
 struct kv_values_disk *kv_values_disk_new(const char *store_directory, const char *values_directory)
 {
     struct stat store;
@@ -79,7 +69,8 @@ void kv_values_disk_tend(struct kv_values_disk *disk, uint64_t collection_bytes)
     (void)pthread_mutex_lock(&disk->mutex);
     kv_space_recheck(disk->directory, false);
     if (clock_monotonic_us() >= disk->claimed_until_us) {
-        uint64_t growth = smaller(less(free_bytes(disk), MARGIN_BYTES), GROWTH_BYTES_MAX);
+        uint64_t growth =
+            smaller(less(kv_space_free_bytes(disk->directory), MARGIN_BYTES), GROWTH_BYTES_MAX);
         disk->ballast_bytes =
             kv_ballast_resize(disk->directory, smaller(wanted, disk->ballast_bytes + growth));
     }
@@ -98,7 +89,7 @@ static bool shrink_ballast(struct kv_values_disk *disk, uint64_t bytes)
 bool kv_values_disk_claim(struct kv_values_disk *disk, uint64_t bytes)
 {
     (void)pthread_mutex_lock(&disk->mutex);
-    uint64_t available = free_bytes(disk);
+    uint64_t available = kv_space_free_bytes(disk->directory);
     bool fits = bytes <= available + disk->ballast_bytes;
     if (fits && bytes > 0 && available < bytes + MARGIN_BYTES)
         (void)shrink_ballast(disk, bytes + MARGIN_BYTES - available);
@@ -109,7 +100,6 @@ bool kv_values_disk_claim(struct kv_values_disk *disk, uint64_t bytes)
 bool kv_values_disk_release(struct kv_values_disk *disk, uint64_t bytes)
 {
     (void)pthread_mutex_lock(&disk->mutex);
-    kv_space_refused(disk->directory);
     bool has_released = shrink_ballast(disk, bytes + MARGIN_BYTES);
     (void)pthread_mutex_unlock(&disk->mutex);
     return has_released;

@@ -152,8 +152,6 @@ enum err value_log_seal_sparse(struct value_log *log, unsigned share, uint64_t b
 /* Segments wait for value_log_rows_durable? For it or for readers? */
 bool value_log_waits_for_rows(const struct value_log *log);
 bool value_log_waits(const struct value_log *log);
-/* Does the file system have so many bytes left? */
-bool value_log_has_space(const struct value_log *log, uint64_t bytes);
 uint64_t value_log_segment_bytes(const struct value_log *log);
 /* These two are for any thread. */
 struct value_log_stats value_log_stats(const struct value_log *log);

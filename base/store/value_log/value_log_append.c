@@ -5,6 +5,7 @@
 
 #include "base/buf.h"
 #include "base/contract.h"
+#include "base/store/space/kv_space.h"
 #include "base/store/value_log/value_log_internal.h"
 #include "base/system/clock.h"
 #include "base/system/file.h"
@@ -66,8 +67,12 @@ static enum err write_pieces(struct value_log *log, struct stream *stream, uint6
         if (written < 0 && errno == EINTR)
             continue;
         /* Half a record stays behind the end: the next one is written over it. */
+        if (written < 0 && err_of_errno(errno) == ERR_NO_SPACE) {
+            kv_space_refused(log->directory);
+            return ERR_NO_SPACE;
+        }
         if (written <= 0)
-            return written < 0 && err_of_errno(errno) == ERR_NO_SPACE ? ERR_NO_SPACE : latch(log);
+            return latch(log);
         offset += (uint64_t)written;
         skip(&pieces, &count, (size_t)written);
     }
@@ -159,6 +164,7 @@ static enum err sync_stream(struct value_log *log, struct stream *stream)
     }
     if (err_of_errno(errno) != ERR_NO_SPACE)
         return latch(log);
+    kv_space_refused(log->directory);
     /* The kernel may have dropped what it found no room for, and would call the next sync good:
      * what came after the last one is void, and nothing is written in its place. */
     cut_back(log, stream, stream->synced_bytes);

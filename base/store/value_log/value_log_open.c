@@ -119,10 +119,7 @@ static enum err find_segments(struct value_log *log)
 
 static uint64_t segment_bytes_default(const char *directory)
 {
-    uint64_t total = 0;
-    uint64_t available = 0;
-    if (kv_space_get(directory, &total, &available) != ERR_OK)
-        return SEGMENT_BYTES_DEFAULT;
+    uint64_t total = kv_space_sizing_bytes(directory);
     uint64_t large = total / SEGMENTS_PER_LARGE_DISK;
     if (large > SEGMENT_BYTES_DEFAULT)
         return large < SEGMENT_BYTES_MAX ? large : SEGMENT_BYTES_MAX;

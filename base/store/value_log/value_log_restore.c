@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "base/buf.h"
+#include "base/store/space/kv_space.h"
 #include "base/store/value_log/value_log_internal.h"
 #include "base/system/disk_read.h"
 #include "base/system/file.h"
@@ -72,7 +73,7 @@ static enum err restore(struct value_log *log, const struct segment *segment, in
 {
     char path[SEGMENT_PATH_BYTES];
     int to = -1;
-    if (!value_log_has_space(log, 2 * segment->bytes))
+    if (kv_space_free_bytes(log->directory) < 2 * segment->bytes)
         return ERR_NO_SPACE;
     enum err err = segment_create(log, 0, segment->id, &to);
     if (err != ERR_OK)

@@ -23,8 +23,6 @@ enum {
     AT_CHECKSUM = 40,
 };
 
-enum { RESERVE_FREE_TIMES = 4 };
-
 #define RECORD_MAGIC 0x43564c31u /* "CVL1" */
 
 _Static_assert(AT_CHECKSUM + 8 == RECORD_HEADER_BYTES, "the header ends with its checksum");
@@ -75,26 +73,12 @@ char *segment_path(const struct value_log *log, uint64_t id, char *path)
 }
 
 /* ERR_NO_SPACE, ERR_SHORTAGE; whatever else keeps a file from being made is the disk. */
-static enum err err_of_making(int number)
+static enum err err_of_making(const struct value_log *log, int number)
 {
     enum err err = err_of_errno(number);
+    if (err == ERR_NO_SPACE)
+        kv_space_refused(log->directory);
     return err == ERR_NO_SPACE || err == ERR_SHORTAGE ? err : ERR_DISK_LOST;
-}
-
-/* Space that is there already makes a sync cheaper. Not posix_fallocate: where the file system
- * cannot, that one writes every block. On a disk that gets full nothing is reserved, so that the
- * rows, which deletes need, find what is left. */
-static void reserve(const struct value_log *log, int fd, uint64_t bytes)
-{
-    if (bytes == 0 || !value_log_has_space(log, RESERVE_FREE_TIMES * bytes))
-        return;
-    if (fallocate(fd, 0, 0, (off_t)bytes) != 0)
-        (void)!ftruncate(fd, 0); /* what it got before it failed; the appends will tell */
-}
-
-bool value_log_has_space(const struct value_log *log, uint64_t bytes)
-{
-    return kv_space_has(log->directory, bytes);
 }
 
 enum err segment_create(struct value_log *log, uint64_t bytes, uint64_t id, int *ret_fd)
@@ -102,10 +86,10 @@ enum err segment_create(struct value_log *log, uint64_t bytes, uint64_t id, int 
     char path[SEGMENT_PATH_BYTES];
     int fd = files_open_patiently(log, segment_path(log, id, path), O_RDWR | O_CREAT | O_EXCL);
     if (fd < 0)
-        return err_of_making(errno);
-    reserve(log, fd, bytes);
+        return err_of_making(log, errno);
+    kv_space_preallocate(log->directory, fd, bytes);
     if (fsync(log->directory_fd) != 0) {
-        enum err err = err_of_making(errno);
+        enum err err = err_of_making(log, errno);
         close(fd);
         (void)unlink(path); /* the next attempt makes it again */
         return err;

@@ -2,10 +2,11 @@
 # A node under a quota that statvfs does not show (a btrfs qgroup) behaves as on a full disk (D165). Needs root, a loop
 # device and btrfs; otherwise it is skipped (status 77).
 #
-#   quota.sh BIN node|values|server|snapshot OBJECT_BYTES [persistent]
+#   quota.sh BIN node|values|server|snapshot|late OBJECT_BYTES [persistent]
 #
 # "values": the quota is on --values-dir. "server": catena server, whose master shares it. "snapshot": a snapshot shows
-# the objects that are deleted (R142). "persistent": the other program also takes what the node releases.
+# the objects that are deleted (R142). "late": the quota is set after a crash, so it is RocksDB's flush of the WAL that
+# finds it. "persistent": the other program also takes what the node releases.
 set -uo pipefail
 if [ "$2" = server ] && [ "${INSIDE:-}" != yes ] && unshare -n true 2>/dev/null; then # for the default ports
     INSIDE=yes exec unshare -n "$0" "$@"
@@ -28,7 +29,7 @@ mounts+=("$work/disk")
 set_quota() { btrfs qgroup limit "$1M" "$disk" || die "btrfs qgroup limit"; }
 { btrfs subvolume create "$disk" && btrfs quota enable "$work/disk" && btrfs quota rescan -w "$work/disk"; } >/dev/null ||
     die "no qgroups"
-set_quota "$quota_mib"
+[ "$kind" = late ] || set_quota "$quota_mib"
 
 begin() {
     case $kind in
@@ -81,6 +82,23 @@ take_all_that_is_released() { # SECONDS: longer than the node needs to notice, a
     while [ $SECONDS -le $end ]; do take_last_byte; done
 }
 
+if [ "$kind" = late ]; then
+    for _ in $(seq 6); do put_batch || die "a put without a quota"; done
+    kill_9 node-1
+    sync -f "$disk"
+    set_quota $(($(du -sm "$disk" | cut -f 1) + 1))
+    begin
+    until_true 60 "that the node serves" "$catena" stat full/0/aaa
+    until_true 30 "that the quota is saved" test -s "$disk/store/quota"
+    check_batches full
+    remove_all
+    batches=0
+    until_true 120 "that a put works after all was deleted" put_batch
+    all_alive
+    [ "$failures" -eq 0 ] && say "ok: a quota that was set late"
+    exit
+fi
+
 fill $((quota_mib / 4))
 stayed_up
 check_batches full
@@ -105,8 +123,19 @@ until_true 30 "that a put works after the quota was raised" put_batch
 fill $((quota_mib / 4 + 4))
 stayed_up
 
+say "a start remembers the quota, and notices that it was raised meanwhile"
+stop node-1
+found_before=$(grep -c 'event=quota_found' "$work/node-1.log")
+set_quota $((quota_mib + 24))
+begin
+until_true 60 "that a put works after the start" put_batch
+fill 0
+[ "$(grep -c 'event=quota_found' "$work/node-1.log")" -eq "$found_before" ] || complain "the quota was forgotten"
+stayed_up
+
 say "stopped and started at the quota"
 stop node-1
+[ "$rival" != persistent ] || rm "$disk/store/quota" || die "no saved quota" # as after an upgrade from 0.6.0
 [ "$kind" = server ] || take_last_byte # a master has no ballast file
 begin
 until_true 60 "that the node serves" "$catena" stat full/0/aaa
@@ -114,7 +143,8 @@ check_batches full
 if [ "$kind" != server ]; then
     say "another program takes what the start has released"
     take_last_byte
-    "$catena" rm -q -r full/1/ >/dev/null || die "rm after the start"
+    # Puts that were under way have gone beyond the reserve, so one batch would not make room for another.
+    for batch in 1 2 3; do "$catena" rm -q -r "full/$batch/" >/dev/null || die "rm after the start"; done
 fi
 
 say "another program takes the last byte; deletions work, and free space"
