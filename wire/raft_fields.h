@@ -26,8 +26,10 @@
     F(U64, commit, 0)                                                                              \
     F(U64, round, 0) /* of leadership confirmation, echoed: read index and leases (R31) */         \
     F(ARRAY, entries, raft_entry, 4096)                                                            \
-    F(UUID, witness, 0)    /* another master's disk, as the sender's log records it (D11) */       \
-    F(U32, scrub_order, 0) /* a new value makes the receiver scrub its directory; 0: no order */
+    F(UUID, witness, 0)      /* another master's disk, as the sender's log records it (D11) */     \
+    F(U32, scrub_order, 0)   /* a new value makes the receiver scrub its directory; 0: no order */ \
+    F(U64, command_index, 0) /* of a command at or before previous_index, or 0 (R153) */           \
+    F(U64, command_term_id, 0) /* the upper 62 bits of that command's term id; 0: none */
 
 #define WIRE_FIELDS_raft_appended(F)                                                               \
     F(U64, term, 0)                                                                                \
@@ -42,7 +44,9 @@
     F(U64, wall_ms, 0)           /* the sender's clock (R55) */                                    \
     F(UUID, certificate, 0) /* the sender's serial number; not ID128: Raft bounds every U64 */     \
     F(U8, store, 0)         /* WIRE_STORE_* of the sender */                                       \
-    F(U32, scrub_order, 0)  /* the last one that the sender has carried out */
+    F(U32, scrub_order, 0)  /* the last one that the sender has carried out */                     \
+    F(U64, kept_index, 0) /* not 0: the sender keeps another history, committed up to here (R153)  \
+                           */
 
 #define WIRE_FIELDS_raft_snapshot(F)                                                               \
     F(U64, term, 0)                                                                                \

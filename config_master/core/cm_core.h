@@ -68,6 +68,7 @@ enum cm_event_kind {
 struct cm_master_store {
     uint8_t flags;        /* WIRE_STORE_* */
     uint32_t scrub_order; /* the last one that it has carried out */
+    uint64_t kept_index;  /* not 0: it keeps another history than the leader's, up to here (R153) */
 };
 
 /* Where the median of the masters' wall clocks lies (R55), since 1970: a majority of them shows at

@@ -192,8 +192,16 @@ static void log_role(struct master *master)
     else if (was_leader && !is_leader)
         log_info("lost_leadership", "id=%u term=%llu", master->settings->own.id,
                  (unsigned long long)status.term);
-    else if (!is_leader && status.leader != 0 && status.leader != master->leader)
+    else if (!is_leader && status.leader != 0 && status.leader != master->leader &&
+             status.kept_index == 0)
         log_info("follows", "leader=%u term=%llu", status.leader, (unsigned long long)status.term);
+    if (status.kept_index != 0 && !master->refuses_leader)
+        log_warning(
+            "leader_not_followed",
+            "leader=%u committed=%llu text=\"the leader has another history, so this master "
+            "keeps its own state. One of the two was rolled back: see catena status\"",
+            status.leader, (unsigned long long)status.kept_index);
+    master->refuses_leader = status.kept_index != 0;
     if (status.leader != 0 && status.term != master->led_term) {
         master->led_term = status.term;
         master->leader_changes++;

@@ -69,6 +69,7 @@ struct master {
     enum raft_role role;      /* last logged */
     uint32_t leader;
     uint64_t term;
+    bool refuses_leader;    /* as last logged (R153) */
     uint64_t trust_version; /* that the transport obeys (D42) */
     bool refuses_old;       /* programs that know no splits (R50) */
     uint64_t leader_changes;

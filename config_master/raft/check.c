@@ -8,7 +8,7 @@ static void check_log(const struct raft *raft)
     INVARIANT(log->base_index <= raft->snapshot.index);
     INVARIANT(raft->snapshot.index <= raft->applied);
     INVARIANT(raft->applied == raft->commit);
-    INVARIANT(raft->commit <= last);
+    INVARIANT(raft_known_commit(raft) <= last);
     INVARIANT(raft->durable_index <= last);
     INVARIANT(raft_log_last_term(log) <= raft->term);
     INVARIANT(ERGO(raft->snapshot.index > 0,
@@ -42,6 +42,7 @@ static void check_role(const struct raft *raft)
     INVARIANT(ERGO(raft->role == RAFT_CANDIDATE || raft->role == RAFT_LEADER, raft->vote == self));
     INVARIANT(ERGO(raft->role == RAFT_CANDIDATE || raft->role == RAFT_PRECANDIDATE,
                    raft_is_member(raft, self)));
+    INVARIANT(ERGO(raft->refuses_leader, raft->role == RAFT_FOLLOWER && raft->leader != 0));
     INVARIANT(raft->told_role == raft->role && raft->told_leader == raft->leader);
     if (raft->role != RAFT_LEADER) {
         INVARIANT(raft->peers_count == 0 && raft->proposals_count == 0 && raft->reads_count == 0);

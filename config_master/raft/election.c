@@ -30,6 +30,7 @@ void raft_become_follower(struct raft *raft, uint64_t term, uint32_t leader)
     }
     raft->role = RAFT_FOLLOWER;
     raft->leader = leader;
+    raft->refuses_leader = false;
     forget_votes(raft);
     if (!was_follower)
         raft_election_reset_deadline(raft);
@@ -103,6 +104,7 @@ static void start_prevote(struct raft *raft)
 {
     raft->role = RAFT_PRECANDIDATE;
     raft->leader = 0;
+    raft->refuses_leader = false;
     forget_votes(raft);
     raft_election_reset_deadline(raft);
     RAFT_TRACE(raft, "term %llu: no leader heard, asking for pre-votes",
@@ -269,7 +271,9 @@ bool raft_accept_leader(struct raft *raft, uint64_t term, uint32_t sender)
     PRE(term >= raft->term);
     if (term == raft->term &&
         (raft->role == RAFT_LEADER || (raft->leader != 0 && raft->leader != sender))) {
-        raft_halt(raft, "two leaders in one term");
+        raft_halt(raft,
+                  "two leaders in one term: other masters may have been rolled back. Start this "
+                  "master again, and see catena status");
         return false;
     }
     if (term > raft->term || raft->role != RAFT_FOLLOWER || raft->leader != sender) {
@@ -285,7 +289,8 @@ void raft_receive_timeout_now(struct raft *raft, const struct wire_message *mess
 {
     const struct wire_raft_timeout_now *now = &message->u.raft_timeout_now;
     if (now->term != raft->term || raft->role == RAFT_LEADER || raft->leader != now->sender ||
-        !raft_is_member(raft, raft->options.id) || raft->now_us < raft->no_vote_until_us) {
+        raft->refuses_leader || !raft_is_member(raft, raft->options.id) ||
+        raft->now_us < raft->no_vote_until_us) {
         raft_refuse(raft, message, "not of this term's leader, or no voter");
         return;
     }

@@ -106,9 +106,10 @@ uint64_t raft_fingerprint(const struct raft *raft, uint64_t seed)
 {
     uint64_t hash = mix(mix(seed, raft->options.id), raft->term);
     hash = mix(hash, flag(raft->halted, 0) | flag(raft->started, 1) | flag(raft->is_transfer, 2) |
-                         (uint64_t)raft->role << 8 | (uint64_t)raft->vote << 16 |
-                         (uint64_t)raft->leader << 40);
+                         flag(raft->refuses_leader, 3) | (uint64_t)raft->role << 8 |
+                         (uint64_t)raft->vote << 16 | (uint64_t)raft->leader << 40);
     hash = mix_storage(mix_log(hash, raft), raft);
+    hash = mix(mix(hash, raft->written_commit), left(raft, raft->commit_due_us));
     hash =
         mix(hash, raft->leader_heard_us == 0 ? UINT64_MAX
                                              : left(raft, raft->leader_heard_us + raft->hold_us));

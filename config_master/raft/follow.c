@@ -35,7 +35,7 @@ void raft_advance_commit(struct raft *raft, uint64_t commit)
  * longer. */
 static void truncate(struct raft *raft, uint64_t index)
 {
-    PRE(index > raft->commit);
+    PRE(index > raft_known_commit(raft));
     uint64_t last = raft_log_last_index(&raft->log);
     RAFT_TRACE(raft, "term %llu: drops entries %llu to %llu, which the leader lacks",
                (unsigned long long)raft->term, (unsigned long long)index, (unsigned long long)last);
@@ -103,11 +103,11 @@ static void answer_conflict(struct raft *raft, const struct wire_raft_append *ap
     answer_append(raft, raft->hard_token, append, &answer);
 }
 
-/* Figure 2, steps 3 and 4 of the receiver. False: halted. */
-static bool take_entries(struct raft *raft, const struct wire_raft_append *append, bool *ret_wrote)
+/* Figure 2, steps 3 and 4 of the receiver. True if it has written an entry. */
+static bool take_entries(struct raft *raft, const struct wire_raft_append *append)
 {
     bool has_configuration = false;
-    *ret_wrote = false;
+    bool wrote = false;
     for (uint32_t i = 0; i < append->entries_count; i++) {
         const struct wire_raft_entry *entry = &append->entries[i];
         uint64_t index = append->previous_index + 1 + i;
@@ -116,10 +116,6 @@ static bool take_entries(struct raft *raft, const struct wire_raft_append *appen
         if (index <= raft_log_last_index(&raft->log)) {
             if (raft_log_term(&raft->log, index) == entry->term)
                 continue;
-            if (index <= raft->commit) {
-                raft_halt(raft, "the leader contradicts a committed entry");
-                return false;
-            }
             truncate(raft, index);
         }
         struct buf *data = buf_copy(entry->data);
@@ -127,11 +123,11 @@ static bool take_entries(struct raft *raft, const struct wire_raft_append *appen
         buf_unref(data);
         raft_storage_write_entry(raft, index);
         has_configuration = has_configuration || entry->kind == RAFT_ENTRY_CONFIGURATION;
-        *ret_wrote = true;
+        wrote = true;
     }
     if (has_configuration)
         raft_membership_update(raft);
-    return true;
+    return wrote;
 }
 
 void raft_receive_append(struct raft *raft, const struct wire_message *message)
@@ -146,24 +142,16 @@ void raft_receive_append(struct raft *raft, const struct wire_message *message)
         answer_append(raft, raft->hard_token, append, &answer);
         return;
     }
-    if (!raft_accept_leader(raft, append->term, append->sender))
+    if (!raft_accept_leader(raft, append->term, append->sender) ||
+        raft_refuses_append(raft, append))
         return;
-    if (append->previous_index > raft->log.base_index ||
-        (append->previous_index == raft->log.base_index && append->previous_index > 0)) {
-        bool fits = raft_log_has(&raft->log, append->previous_index) &&
-                    raft_log_term(&raft->log, append->previous_index) == append->previous_term;
-        if (!fits && append->previous_index <= raft->commit) {
-            raft_halt(raft, "the leader contradicts a committed entry");
-            return;
-        }
-        if (!fits) {
-            answer_conflict(raft, append);
-            return;
-        }
+    if (append->previous_index > raft->log.base_index &&
+        (!raft_log_has(&raft->log, append->previous_index) ||
+         raft_log_term(&raft->log, append->previous_index) != append->previous_term)) {
+        answer_conflict(raft, append);
+        return;
     }
-    bool wrote = false;
-    if (!take_entries(raft, append, &wrote))
-        return;
+    bool wrote = take_entries(raft, append);
     uint64_t match = append->previous_index + append->entries_count;
     struct wire_raft_appended answer = {.success = true, .match_index = match};
     bool is_durable = !wrote && match <= raft->durable_index;

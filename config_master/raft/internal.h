@@ -132,6 +132,10 @@ struct raft {
     uint32_t vote;
     struct raft_log log;
     struct raft_snapshot snapshot;
+    /* The log was committed up to here, perhaps before this start. It is stored lazily, and serves
+     * only to recognize a leader that was rolled back (R153). */
+    uint64_t written_commit;
+    uint64_t commit_due_us; /* when a higher commit index gets a batch of its own; 0: not set */
 
     /* Storage. */
     struct kv_batch *batch; /* rows of this step, NULL when none */
@@ -164,6 +168,7 @@ struct raft {
     uint32_t votes_count;
     bool is_transfer; /* this candidacy was asked for by TimeoutNow */
     struct raft_incoming incoming;
+    bool refuses_leader; /* `leader` has another history; ends with that leader or term (R153) */
 
     /* Leader. */
     struct raft_peer peers[RAFT_PEERS_MAX];
@@ -277,6 +282,15 @@ void raft_leader_advance_commit(struct raft *raft);
 /* follow.c: the follower's side, and what both do with committed entries. */
 void raft_receive_append(struct raft *raft, const struct wire_message *message);
 void raft_advance_commit(struct raft *raft, uint64_t commit);
+
+/* history.c: what keeps a leader that was rolled back from overwriting this server (R153). */
+/* The highest index that this server has known to be committed, also before its start. */
+uint64_t raft_known_commit(const struct raft *raft);
+/* These take a message of the accepted leader. True: it has another history, the message is
+ * answered, and nothing of it may be used. `snapshot` is NULL until the last chunk is there. */
+bool raft_refuses_append(struct raft *raft, const struct wire_raft_append *append);
+bool raft_refuses_snapshot(struct raft *raft, const struct wire_raft_snapshot *chunk,
+                           struct buf *snapshot);
 
 /* snapshot.c */
 void raft_snapshot_taken(struct raft *raft, uint64_t index, struct buf *data);

@@ -378,6 +378,11 @@ uint64_t raft_applied_index(const struct raft *raft)
     return raft->applied;
 }
 
+uint64_t raft_base_index(const struct raft *raft)
+{
+    return raft->log.base_index;
+}
+
 uint64_t raft_last_index(const struct raft *raft)
 {
     return raft_log_last_index(&raft->log);

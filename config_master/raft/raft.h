@@ -35,6 +35,17 @@ struct raft_configuration {
     uint32_t count;
 };
 
+/* Rolled-back servers use a term a second time, so that index and term no longer identify an entry
+ * (R153). The state machine can tell such histories apart. Both functions are called within a step,
+ * change nothing, and may be NULL. */
+struct raft_history {
+    /* Whether the log has another command at `append->command_index` than the leader has. */
+    bool (*append_differs)(void *context, const struct wire_raft_append *append);
+    /* Whether the state in a leader's snapshot lacks a command of the log up to `index`. */
+    bool (*snapshot_differs)(void *context, struct buf *snapshot, uint64_t index);
+    void *context;
+};
+
 struct raft_options {
     uint32_t id;
     uint64_t election_min_us; /* smallest election time-out; also "one election time-out" in R31 */
@@ -45,6 +56,7 @@ struct raft_options {
     uint32_t append_inflight_max; /* messages per follower */
     uint32_t snapshot_chunk_bytes;
     uint64_t snapshot_after_entries; /* ask for a snapshot when the log is this much longer */
+    struct raft_history history;
     struct trace trace;
 };
 
@@ -155,6 +167,8 @@ uint64_t raft_term(const struct raft *raft);
 uint32_t raft_leader(const struct raft *raft); /* 0 = unknown */
 uint64_t raft_commit_index(const struct raft *raft);
 uint64_t raft_applied_index(const struct raft *raft);
+/* The log holds the entries above the first of these indexes, up to the second. */
+uint64_t raft_base_index(const struct raft *raft);
 uint64_t raft_last_index(const struct raft *raft);
 /* The command at that index of the log, whether it is committed or not. False: compacted, beyond
  * the end, or not a command. *ret_data is valid until the next step. */
@@ -166,6 +180,9 @@ const struct raft_server *raft_joiner(const struct raft *raft);
  * its first entry, an added server catches up before), so its disk was lost: nothing is sent to it
  * that would hide this until it is removed and added again. */
 bool raft_lost_disk(const struct raft *raft, uint32_t id);
+/* 0, unless this server takes nothing from its leader, because that one has another history (R153).
+ * Then it is the index up to which the own log is known to be committed. */
+uint64_t raft_kept_index(const struct raft *raft);
 /* Messages refused as malformed or impossible. */
 uint64_t raft_refused_messages(const struct raft *raft);
 /* Sender named in a WIRE_RAFT_* message; 0 for other messages. */

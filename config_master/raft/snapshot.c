@@ -217,7 +217,8 @@ void raft_receive_snapshot(struct raft *raft, const struct wire_message *message
         answer_snapshot(raft, raft->hard_token, chunk, 0);
         return;
     }
-    if (!raft_accept_leader(raft, chunk->term, chunk->sender))
+    if (!raft_accept_leader(raft, chunk->term, chunk->sender) ||
+        raft_refuses_snapshot(raft, chunk, NULL))
         return;
     if (chunk->last_index <= raft->commit) {
         /* Known already; said only when it is durable. */
@@ -230,6 +231,8 @@ void raft_receive_snapshot(struct raft *raft, const struct wire_message *message
         answer_snapshot(raft, raft->hard_token, chunk, raft->incoming.received);
         return;
     }
+    if (raft_refuses_snapshot(raft, chunk, raft->incoming.data))
+        return;
     struct raft_snapshot snapshot = {
         .index = chunk->last_index, .term = chunk->last_term, .data = raft->incoming.data};
     bool is_configuration =

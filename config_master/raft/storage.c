@@ -3,6 +3,7 @@
  * META "hard"     -> version u8 (1), term u64, vote u32
  * META "snapshot" -> version u8 (1), index u64, term u64, configuration length u32, configuration,
  *                    then the state machine's bytes
+ * META "commit"   -> version u8 (1), index u64, term u64: an entry that is committed. Optional
  * LOG  index u64  -> term u64, kind u8, data
  * configuration   -> version u8 (1), count u8, then per server id u32, address length u8, address
  * All integers big-endian. The first LOG row may lie at or below the snapshot's index: then it only
@@ -11,9 +12,16 @@
 
 #include "base/bytes.h"
 
-enum { ROW_VERSION = 1, HARD_BYTES = 13, ENTRY_HEAD_BYTES = 9, SNAPSHOT_HEAD_BYTES = 21 };
+enum {
+    ROW_VERSION = 1,
+    HARD_BYTES = 13,
+    COMMIT_BYTES = 17,
+    ENTRY_HEAD_BYTES = 9,
+    SNAPSHOT_HEAD_BYTES = 21
+};
 
 static const char HARD_KEY[] = "hard";
+static const char COMMIT_KEY[] = "commit";
 static const char SNAPSHOT_KEY[] = "snapshot";
 
 static void log_key(uint64_t index, uint8_t key[8])
@@ -229,6 +237,26 @@ static enum err load_entry(struct raft *raft, struct slice key, struct slice val
     return ERR_OK;
 }
 
+/* An earlier release does not keep this row up to date, and may have replaced its entry. */
+static enum err load_commit(struct raft *raft, const struct kv *kv)
+{
+    struct buf *row = NULL;
+    enum err err = kv_get(kv, RAFT_FAMILY_META, slice_of_text(COMMIT_KEY), &row);
+    raft->written_commit = raft->snapshot.index;
+    if (err != ERR_OK || row == NULL)
+        return err;
+    if (row->length != COMMIT_BYTES || row->data[0] != ROW_VERSION) {
+        err = corrupt(raft, "commit index unreadable");
+    } else {
+        uint64_t index = bytes_get_u64(row->data + 1);
+        if (index > raft->snapshot.index && raft_log_has(&raft->log, index) &&
+            raft_log_term(&raft->log, index) == bytes_get_u64(row->data + 9))
+            raft->written_commit = index;
+    }
+    buf_unref(row);
+    return err;
+}
+
 enum err raft_storage_load(struct raft *raft, const struct kv *kv)
 {
     enum err err = load_hard(raft, kv);
@@ -248,7 +276,7 @@ enum err raft_storage_load(struct raft *raft, const struct kv *kv)
                           raft_log_term(&raft->log, raft->snapshot.index) != raft->snapshot.term))
         err = corrupt(raft, "log and snapshot do not fit");
     raft->durable_index = raft_log_last_index(&raft->log);
-    return err;
+    return err == ERR_OK ? load_commit(raft, kv) : err;
 }
 
 static struct kv_batch *batch(struct raft *raft)
@@ -286,8 +314,29 @@ void raft_storage_write_snapshot(struct raft *raft)
     put_snapshot(batch(raft), &raft->snapshot);
 }
 
+/* R153. Nothing waits for this row. It goes with the next batch, or alone after a heartbeat, so
+ * that its sync does not delay a command that follows at once. */
+static void write_commit(struct raft *raft)
+{
+    if (raft->commit <= raft->written_commit)
+        return;
+    if (raft->commit_due_us == 0)
+        raft->commit_due_us = raft->now_us + raft->options.heartbeat_us;
+    if (raft->batch == NULL && raft->now_us < raft->commit_due_us)
+        return;
+    uint8_t row[COMMIT_BYTES];
+    row[0] = ROW_VERSION;
+    bytes_put_u64(row + 1, raft->commit);
+    bytes_put_u64(row + 9, raft_log_term(&raft->log, raft->commit));
+    kv_batch_put(batch(raft), RAFT_FAMILY_META, slice_of_text(COMMIT_KEY),
+                 slice_of(row, sizeof row), NULL);
+    raft->written_commit = raft->commit;
+    raft->commit_due_us = 0;
+}
+
 void raft_storage_flush(struct raft *raft)
 {
+    write_commit(raft);
     if (raft->batch == NULL)
         return;
     if (raft->writes_count == raft->writes_capacity) {

@@ -309,7 +309,7 @@ struct buf *server_snapshot_wrap(const struct server *server, const struct buf *
     return data;
 }
 
-struct buf *server_snapshot_unwrap(struct server *server, struct buf *data)
+struct buf *server_snapshot_unwrap(struct buf *data, struct server_identities *ret_identities)
 {
     struct slice bytes = buf_slice(data);
     if (bytes.length < 2 || bytes.data[0] != SNAPSHOT_VERSION ||
@@ -318,12 +318,12 @@ struct buf *server_snapshot_unwrap(struct server *server, struct buf *data)
     size_t head = 2 + (size_t)bytes.data[1] * RECORD_BYTES;
     if (bytes.length < head)
         return NULL;
-    server->identities.count = 0;
+    ret_identities->count = 0;
     for (uint32_t i = 0; i < bytes.data[1]; i++) {
         const uint8_t *row = bytes.data + 2 + (size_t)i * RECORD_BYTES;
         struct uuid disk;
         memcpy(disk.bytes, row + 4, sizeof disk.bytes);
-        record(&server->identities, bytes_get_u32(row), &disk);
+        record(ret_identities, bytes_get_u32(row), &disk);
     }
     return buf_view(data, head, bytes.length - head);
 }

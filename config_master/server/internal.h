@@ -165,7 +165,13 @@ void server_identity_forgotten(struct server *server, uint64_t number, enum err 
 /* Wraps the cluster core's snapshot; a new buffer. */
 struct buf *server_snapshot_wrap(const struct server *server, const struct buf *inner);
 /* Takes the identities out; a view of the rest, NULL when malformed. */
-struct buf *server_snapshot_unwrap(struct server *server, struct buf *data);
+struct buf *server_snapshot_unwrap(struct buf *data, struct server_identities *ret_identities);
+
+/* history.c */
+/* For the options of this server's Raft core. */
+struct raft_history server_history(struct server *server);
+/* Names a command of the leader's history in an append that is about to be sent. */
+void server_history_stamp(const struct server *server, struct wire_raft_append *append);
 
 /* peers.c */
 /* NULL: never heard of. */

@@ -223,7 +223,8 @@ void server_master_receive(struct server *server, struct server_peer *peer, bool
         peer->wall_ms = message->u.raft_appended.wall_ms;
         peer->wall_heard_us = server->now_us;
         peer->store = (struct cm_master_store){.flags = message->u.raft_appended.store,
-                                               .scrub_order = message->u.raft_appended.scrub_order};
+                                               .scrub_order = message->u.raft_appended.scrub_order,
+                                               .kept_index = message->u.raft_appended.kept_index};
     }
     if (message->type == WIRE_RAFT_APPEND && message->u.raft_append.scrub_order != 0)
         server->scrub_order = message->u.raft_append.scrub_order;
@@ -272,6 +273,7 @@ void server_master_send(struct server *server, uint32_t to, struct wire_message 
     } else if (message->type == WIRE_RAFT_APPEND) {
         effect->message.u.raft_append.witness = server_identity_witness(server, to);
         effect->message.u.raft_append.scrub_order = cm_core_scrub_order(server->core);
+        server_history_stamp(server, &effect->message.u.raft_append);
     } else if (message->type == WIRE_RAFT_SNAPSHOT) {
         effect->message.u.raft_snapshot.witness = server_identity_witness(server, to);
     }
@@ -440,7 +442,8 @@ static bool update_stores(struct server *server, const struct wire_master_info *
             store = peer == NULL ? (struct cm_master_store){0} : peer->store;
         }
         has_changed = has_changed || store.flags != server->stores[i].flags ||
-                      store.scrub_order != server->stores[i].scrub_order;
+                      store.scrub_order != server->stores[i].scrub_order ||
+                      store.kept_index != server->stores[i].kept_index;
         server->stores[i] = store;
     }
     return has_changed;

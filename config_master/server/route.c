@@ -33,7 +33,7 @@ static void route_apply(struct server *server, const struct raft_effect *effect)
 
 static void route_restore(struct server *server, const struct raft_effect *effect)
 {
-    struct buf *inner = server_snapshot_unwrap(server, effect->data);
+    struct buf *inner = server_snapshot_unwrap(effect->data, &server->identities);
     if (inner == NULL) {
         server_halt(server, "the snapshot cannot be read");
         return;

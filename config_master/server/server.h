@@ -115,6 +115,7 @@ struct server_status {
     uint64_t term;
     uint64_t applied_index;
     uint64_t last_index;
+    uint64_t kept_index; /* not 0: it does not follow `leader`, which has another history (R153) */
     uint64_t lease_until_us;
     struct wire_master_info masters[BOUND_MASTERS + 1]; /* slices valid until the next step */
     uint32_t masters_count;

@@ -34,7 +34,8 @@ enum err server_new(const struct server_options *options, uint64_t seed, uint64_
     server->now_us = now_us;
     raft_effects_init(&server->raft_effects);
     cm_effects_init(&server->cm_effects);
-    enum err err = raft_new(&options->raft, seed, now_us, kv, &server->raft);
+    server->options.raft.history = server_history(server);
+    enum err err = raft_new(&server->options.raft, seed, now_us, kv, &server->raft);
     if (err != ERR_OK) {
         server_free(server);
         return err;
@@ -265,6 +266,7 @@ void server_status(const struct server *server, struct server_status *ret_status
         .term = raft_term(server->raft),
         .applied_index = raft_applied_index(server->raft),
         .last_index = raft_last_index(server->raft),
+        .kept_index = raft_kept_index(server->raft),
         .lease_until_us = raft_lease_until_us(server->raft),
         .refused_disks = server->refused_disks,
         .refused_messages = server->refused_messages + raft_refused_messages(server->raft),

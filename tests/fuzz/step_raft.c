@@ -2,7 +2,7 @@
  *
  * Oracle besides raft_check(): committed entries are applied in order without gaps, each proposal,
  * read and change is answered at most once, and what was stored can be loaded again. A hostile
- * leader can make a server stop (it contradicts what is committed), not abort. */
+ * leader can make a server stop (as a second leader of its term), not abort. */
 #include <string.h>
 
 #include "config_master/raft/internal.h"

@@ -109,6 +109,8 @@ static void server_event(uint32_t id, struct raft_event *event)
     event->now_us = raft_world->now_us;
     raft_step(server->raft, event, &effects);
     raft_check(server->raft);
+    if (raft_kept_index(server->raft) != 0)
+        model_violation("server %u takes its leader for one with another history", id);
     /* Every election time-out is the longest one: shorter ones are as good as a late neighbour. */
     if (server->raft->election_deadline_us == raft_world->now_us + ELECTION_US - 1)
         server->raft->election_deadline_us = raft_world->now_us + ELECTION_US;

@@ -118,6 +118,9 @@ static void step(struct sim_master *master, struct server_event *event)
     server_step(master->server, event, &master->effects);
     if (world->options.check && master->steps++ % world->options.check_every == 0)
         server_check(master->server);
+    /* R153: no world rolls some masters back and leaves others with more. */
+    if (raft_kept_index(server_raft(master->server)) != 0)
+        world_fail(world, "%s takes its leader for one with another history", process->name);
     run_effects(master);
     if (world->options.check)
         agreement_master(process);

@@ -16,7 +16,11 @@ bool cm_timeline_is_stopped(const struct cm_core *core);
  * record the rollback. For an elected master only. */
 enum cm_map_origin cm_timeline_check(struct cm_core *core, const struct wire_heartbeat *beat);
 void cm_timeline_proposed(struct cm_core *core, uint64_t id);
-/* The alarm. Every master that has applied the record raises it. */
+/* There are replicas, and this master has admitted none of their nodes since it leads. So it may
+ * have been rolled back without knowing. */
+bool cm_timeline_is_unchecked(const struct cm_core *core);
+/* The alarms. Every master that has applied the record raises one. Only the elected master names a
+ * master that does not follow it. */
 void cm_timeline_print(const struct cm_core *core, struct text *text);
 
 #endif

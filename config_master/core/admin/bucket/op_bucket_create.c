@@ -7,6 +7,7 @@
 #include "config_master/core/leader/context.h"
 #include "config_master/core/leader/lease.h"
 #include "config_master/core/leader/live.h"
+#include "config_master/core/leader/timeline.h"
 #include "config_master/core/state/apply_context.h"
 
 #define DELETING_FORMAT "bucket '%s' is being deleted; try again when it is gone"
@@ -40,23 +41,6 @@ static bool refuse_if_name_is_served(struct cm_core *core, struct cm_request *re
     return node != 0;
 }
 
-/* R153. Rolled-back masters would issue the id of a bucket that only the nodes know, and clients
- * would read and write that bucket under the new name. A replica's heartbeat shows the rollback. */
-static bool awaits_first_replica(struct cm_core *core)
-{
-    bool has_replicas = false;
-    for (uint32_t i = 0; i < core->state->node_count; i++) {
-        uint32_t node = core->state->nodes[i]->id;
-        if (cm_state_memberships(core->state, node, NULL) == 0)
-            continue;
-        const struct cm_live *live = cm_live(core, node);
-        if (live != NULL && live->beat_us != 0)
-            return false;
-        has_replicas = true;
-    }
-    return has_replicas;
-}
-
 void cm_op_bucket_create(struct cm_core *core, struct cm_request *request)
 {
     struct slice name = cm_request_name(request);
@@ -74,7 +58,9 @@ void cm_op_bucket_create(struct cm_core *core, struct cm_request *request)
     }
     if (!PLANTED(R183_NAME_REUSED_EARLY) && refuse_if_name_is_served(core, request, name))
         return;
-    if (cm_state_bucket(core->state, name) == NULL && awaits_first_replica(core)) {
+    /* R153. Rolled-back masters would issue the id of a bucket that only the nodes know, and
+     * clients would read and write that bucket under the new name. */
+    if (cm_state_bucket(core->state, name) == NULL && cm_timeline_is_unchecked(core)) {
         cm_request_reply(core, request, ERR_NOT_READY, 0, 0,
                          "the leader has not heard from a node with a replica yet; try again");
         return;

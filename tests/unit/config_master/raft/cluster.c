@@ -349,6 +349,7 @@ static void step(struct cluster *cluster, struct cluster_server *server, struct 
     bool wants_snapshot = false;
     raft_step(server->raft, event, &server->effects);
     raft_check(server->raft);
+    demand(cluster, raft_kept_index(server->raft) == 0, "a sound leader is refused (R153)");
     check_commits(cluster, server->raft, commit);
     if (raft_role(server->raft) == RAFT_LEADER)
         check_new_leader(cluster, server->raft);

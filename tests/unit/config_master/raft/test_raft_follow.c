@@ -167,13 +167,78 @@ START_TEST(a_truncation_lowers_what_batches_under_way_make_durable)
 }
 END_TEST
 
-START_TEST(a_leader_that_contradicts_a_committed_entry_halts_the_server)
+/* Entries 2 and 3 of term 2 are committed, and a heartbeat has passed. */
+static void commit_twos(bool is_restarted)
 {
     single_append_from(&s, 2, 2, 1, 1, TWOS, 2, 3);
+    single_advance(&s, s.options.heartbeat_us);
+    if (is_restarted)
+        single_restart(&s);
+}
+
+static void assert_kept(uint32_t leader)
+{
+    const struct wire_message *reply = single_sent(&s, WIRE_RAFT_APPENDED, leader);
+    ck_assert_ptr_nonnull(reply);
+    ck_assert(!reply->u.raft_appended.success);
+    ck_assert_uint_eq(reply->u.raft_appended.round, 0);
+    ck_assert_uint_eq(reply->u.raft_appended.kept_index, 3);
+    ck_assert_uint_eq(single_count(&s, RAFT_EFFECT_HALT), 0);
+    ck_assert_uint_eq(raft_last_index(s.raft), 3);
+    ck_assert_uint_eq(raft_log_last_term(&s.raft->log), 2);
+}
+
+/* R153 */
+START_TEST(a_leader_that_lacks_a_committed_entry_is_refused)
+{
+    commit_twos(_i == 1);
     single_append_from(&s, 3, 3, 1, 1, THREES, 1, 0);
-    ck_assert_uint_eq(single_count(&s, RAFT_EFFECT_HALT), 1);
-    single_append_from(&s, 3, 3, 1, 1, NULL, 0, 0);
-    ck_assert_uint_eq(s.effects.count, 0);
+    assert_kept(3);
+    single_append_from(&s, 3, 3, 1, 1, NULL, 0, 1); /* this alone would fit */
+    assert_kept(3);
+    single_append_from(&s, 2, 4, 3, 2, NULL, 0, 3);
+    ck_assert_uint_eq(raft_kept_index(s.raft), 0);
+    ck_assert_uint_eq(raft_applied_index(s.raft), 3);
+}
+END_TEST
+
+START_TEST(a_longer_log_of_an_older_term_lacks_what_is_committed)
+{
+    commit_twos(true);
+    single_append_from(&s, 3, 3, 9, 1, THREES, 1, 0);
+    assert_kept(3);
+}
+END_TEST
+
+START_TEST(another_entry_with_the_same_index_and_term_is_not_taken_for_ours)
+{
+    commit_twos(true);
+    struct wire_raft_entry entries[] = {{.term = 2, .data = slice_of_text("other")},
+                                        {.term = 2, .data = slice_of_text("more")}};
+    struct wire_message message = {.type = WIRE_RAFT_APPEND};
+    message.u.raft_append = (struct wire_raft_append){.term = 2,
+                                                      .sender = 3,
+                                                      .previous_index = 2,
+                                                      .previous_term = 2,
+                                                      .entries = entries,
+                                                      .entries_count = 2};
+    single_receive(&s, &message);
+    assert_kept(3);
+    /* Another leader of that term is judged by itself, once the first has fallen silent. */
+    single_tick_at_deadline(&s);
+    single_append_from(&s, 2, 2, 3, 2, NULL, 0, 3);
+    ck_assert_uint_eq(raft_applied_index(s.raft), 3);
+}
+END_TEST
+
+START_TEST(what_was_not_committed_is_replaced_also_after_a_restart)
+{
+    single_append_from(&s, 2, 2, 1, 1, TWOS, 2, 2);
+    single_advance(&s, s.options.heartbeat_us);
+    single_restart(&s);
+    single_append_from(&s, 3, 3, 2, 2, THREES, 1, 3);
+    ck_assert_uint_eq(raft_kept_index(s.raft), 0);
+    ck_assert_uint_eq(raft_log_term(&s.raft->log, 3), 3);
 }
 END_TEST
 
@@ -228,7 +293,10 @@ int main(void)
     tcase_add_test(tcase, a_heartbeat_is_answered_while_an_append_is_being_written);
     tcase_add_test(tcase, an_answer_of_an_older_term_is_dropped_not_sent_late);
     tcase_add_test(tcase, a_truncation_lowers_what_batches_under_way_make_durable);
-    tcase_add_test(tcase, a_leader_that_contradicts_a_committed_entry_halts_the_server);
+    tcase_add_loop_test(tcase, a_leader_that_lacks_a_committed_entry_is_refused, 0, 2);
+    tcase_add_test(tcase, a_longer_log_of_an_older_term_lacks_what_is_committed);
+    tcase_add_test(tcase, another_entry_with_the_same_index_and_term_is_not_taken_for_ours);
+    tcase_add_test(tcase, what_was_not_committed_is_replaced_also_after_a_restart);
     tcase_add_test(tcase, malformed_appends_are_refused_and_counted);
     tcase_add_test(tcase, a_configuration_entry_that_cannot_be_decoded_is_refused);
     suite_add_tcase(suite, tcase);

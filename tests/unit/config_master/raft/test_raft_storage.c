@@ -126,6 +126,25 @@ START_TEST(a_damaged_term_row_is_corrupt)
 }
 END_TEST
 
+/* An earlier release leaves the row as it is, also when it replaces that entry. */
+START_TEST(a_stored_commit_index_counts_only_with_its_entry)
+{
+    single_append_from(&s, 2, 2, 1, 1, TWOS, 3, 0);
+    static const struct {
+        uint8_t index, term, known;
+    } rows[] = {{3, 2, 3}, {3, 1, 0}, {9, 2, 0}};
+    for (size_t i = 0; i < ARRAY_COUNT(rows); i++) {
+        const uint8_t row[17] = {[0] = 1, [8] = rows[i].index, [16] = rows[i].term};
+        put(RAFT_FAMILY_META, slice_of_text("commit"), slice_of(row, sizeof row));
+        kv_memory_sync(s.disk);
+        single_restart(&s);
+        ck_assert_uint_eq(raft_known_commit(s.raft), rows[i].known);
+    }
+    put(RAFT_FAMILY_META, slice_of_text("commit"), slice_of_text("?"));
+    ck_assert_int_eq(load(), ERR_CORRUPT);
+}
+END_TEST
+
 START_TEST(every_failing_read_is_reported)
 {
     single_append_from(&s, 2, 2, 1, 1, TWOS, 3, 0);
@@ -138,7 +157,7 @@ START_TEST(every_failing_read_is_reported)
             break;
         ck_assert_int_eq(err, ERR_IO);
     }
-    ck_assert_uint_eq(n, 3); /* two gets */
+    ck_assert_uint_eq(n, 4); /* three gets */
     kv_memory_fail_get(s.disk, 0, ERR_OK);
     ck_assert_int_eq(load(), ERR_OK);
 }
@@ -189,6 +208,7 @@ int main(void)
     tcase_add_test(tcase, terms_that_go_back_or_beyond_the_servers_are_corrupt);
     tcase_add_test(tcase, rows_of_unknown_shape_are_corrupt);
     tcase_add_test(tcase, a_damaged_term_row_is_corrupt);
+    tcase_add_test(tcase, a_stored_commit_index_counts_only_with_its_entry);
     tcase_add_test(tcase, every_failing_read_is_reported);
     tcase_add_test(tcase, configurations_round_trip_and_damaged_ones_are_refused);
     tcase_add_test(tcase, one_step_writes_one_batch);

@@ -101,9 +101,10 @@ static void relink(struct masters *masters)
             const struct masters_one *b = masters_get(masters, to);
             if (from == to || a->server == NULL || b->server == NULL)
                 continue;
-            if (wants(a, to) && !a->linked[to])
+            bool is_wanted = wants(a, to) && !a->is_cut && !b->is_cut;
+            if (is_wanted && !a->linked[to])
                 link_up(masters, from, to);
-            else if (!wants(a, to) && a->linked[to])
+            else if (!is_wanted && a->linked[to])
                 link_down(masters, from, to);
         }
 }

@@ -23,6 +23,7 @@ struct masters_one {
     bool linked[MASTERS_MAX + 1];   /* our connection to that master is open */
     uint64_t conn[MASTERS_MAX + 1]; /* its number at the other side */
     struct raft_configuration connect;
+    bool is_cut;        /* it has no connection with the other masters */
     const char *halted; /* text of HALT */
 };
 
