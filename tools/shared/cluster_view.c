@@ -78,7 +78,7 @@ bool view_chain_serves(const struct catena_cluster *cluster, const struct catena
             node->incarnation != member->incarnation)
             return false;
     }
-    return view_serving_count(chain) > 0;
+    return view_serving_count(chain) > 0 && !view_is_rolled_back(cluster);
 }
 
 bool view_chain_lives(const struct catena_cluster *cluster, const struct catena_chain *chain)

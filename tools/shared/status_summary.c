@@ -317,7 +317,7 @@ void status_summary_causes(struct json *json, const struct catena_cluster *clust
     for (size_t a = 0; a < cluster->node_count; a++)
         if (view_is_first_of_host(cluster, a))
             add_absent_nodes(&causes, a);
-    if (cluster->stop == CATENA_STOP_NONE) {
+    if (cluster->stop == CATENA_STOP_NONE && !view_is_rolled_back(cluster)) {
         add_chains(&causes);
         add_groups(&causes);
     }

@@ -15,6 +15,7 @@
 #include "config_master/core/leader/context.h"
 #include "config_master/core/leader/effects.h"
 #include "config_master/core/leader/live.h"
+#include "config_master/core/leader/timeline.h"
 #include "config_master/core/state/rollback.h"
 
 enum { DRAIN_MAX_US = 30000000 };
@@ -327,6 +328,9 @@ static void print_frozen(const struct cm_core *core, struct text *text)
     if (cm_stop_is_by_host(core->state))
         text_append(text, "A host did that when it shut down. They resume by themselves once a "
                           "majority of the masters runs");
+    else if (cm_timeline_is_unchecked(core)) /* R153: the stop may be one of an old copy */
+        text_append(text, "No node has reported to the leader yet. The chains resume when the "
+                          "nodes are back");
     else if (nodes.length > 0)
         text_append(text,
                     "Missing: node%.120s. The chains resume when those nodes are back. To resume "

@@ -26,6 +26,7 @@ foreach(case master_first donor)
   integration_script(removed_disk_${case} removed_disk.sh 300 long ${bin} ${case})
 endforeach()
 integration_script(masters_rolled_back masters_rolled_back.sh 300 long ${bin})
+integration_script(masters_outvoted masters_outvoted.sh 300 long ${bin})
 integration_script(host_placement host_placement.sh 300 ${bin})
 integration_script(busy_restart busy_restart.sh 900 long ${bin})
 set_tests_properties(busy_restart PROPERTIES RUN_SERIAL ON) # it makes its own load

@@ -15,6 +15,7 @@ integration_script(peers_authority_faults peers_authority.sh 600 long ${bin} fau
 integration_script(peers_authority_alone peers_authority.sh 300 long ${bin} alone)
 integration_script(peers_rebuilt peers_rebuilt.sh 600 long ${bin})
 integration_script(peers_recovery peers_recovery.sh 900 long ${bin})
+integration_script(peers_rolled_back peers_rolled_back.sh 600 long ${bin})
 integration_script(peers_shrink peers_shrink.sh 600 long ${bin})
 integration_script(peers_join_by_hand peers_join.sh 600 long ${bin} hand)
 integration_script(peers_join_up peers_join.sh 600 long ${bin} up)

@@ -22,6 +22,8 @@ static void print_verdict(const struct catena_cluster *cluster, const struct vie
                      to_move);
     else if (view_is_healthy(health))
         (void)printf("good: every chain is fully replicated\n");
+    else if (view_is_rolled_back(cluster))
+        (void)printf("NOT SERVING: the masters were rolled back, so the data is unavailable\n");
     else if (!health->has_leader)
         (void)printf("NOT SERVING: the masters have no leader, so the data is unavailable; start "
                      "a majority of them\n");
@@ -111,6 +113,8 @@ void view_print_health(const struct catena_cluster *cluster)
         (void)printf("ALARM    %s\n", cluster->alarms);
     if (cluster->notices[0] != '\0')
         (void)printf("NOTICE   %s\n", cluster->notices);
+    if (view_is_rolled_back(cluster))
+        return; /* the rest would describe the old copy */
     print_chain_counts(cluster, &health);
     view_print_troubles(cluster);
     if (cluster->stop == CATENA_STOP_NONE)

@@ -66,6 +66,10 @@ const char *health_serving(const struct catena_cluster *view)
         return "the masters to elect a leader";
     if (!health.has_chains)
         return "the chains to be created";
+    /* Until then, the stop may be that of an old copy of the masters (R153). */
+    if (view->stop == CATENA_STOP_DONE && health.nodes_not_alive == view->node_count &&
+        !stop_ends_by_itself(view))
+        return "the nodes to report to the masters";
     if (view_awaits_first_features(view))
         return "the feature level to be enabled";
     if (view->stop != CATENA_STOP_DONE || has_resumed_chain(view))

@@ -3,6 +3,7 @@
 #include "base/features.h"
 #include "tests/unit/base/suite.h"
 #include "tools/catena/server/server.h"
+#include "tools/shared/cluster_view.h"
 
 /* Three hosts with a node each. This host has node 3 and master 3. */
 static const struct peers_plan plan = {.master = {.id = 3}, .nodes = {{.id = 3}}};
@@ -47,6 +48,8 @@ START_TEST(host_is_ready_while_any_chain_serves)
     ck_assert_ptr_nonnull(strstr(health_serving(&view), "no in-sync replica"));
     nodes[0].state = "dead";
     ck_assert_ptr_nonnull(strstr(health_serving(&view), "catena admin start"));
+    nodes[1].state = nodes[2].state = "suspect";
+    ck_assert_ptr_null(strstr(health_serving(&view), "admin start"));
 }
 END_TEST
 
@@ -71,6 +74,7 @@ START_TEST(host_is_not_ready_while_the_masters_are_rolled_back)
     view.alarms = "The disk of node 1 was rolled back to an older state of chain 0";
     ck_assert_ptr_null(health_serving(&view));
     view.alarms = "The masters were ROLLED BACK to an older copy of their state";
+    ck_assert_uint_eq(view_health(&view).chains_down, view.chain_count);
     view.stop = CATENA_STOP_DONE;
     ck_assert_ptr_nonnull(strstr(health_serving(&view), "rolled back"));
 }

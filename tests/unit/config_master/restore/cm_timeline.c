@@ -133,6 +133,8 @@ START_TEST(status_does_not_say_how_to_end_a_stop_that_is_in_the_copy)
     run_s(2);
     change_map();
     roll_back(copy);
+    expect(text_of(status()->stop_text), "No node has reported");
+    ck_assert_ptr_null(strstr(text_of(status()->stop_text), "admin start"));
     world_beat(&world, world_node(&world, 1));
     expect(text_of(status()->stop_text), "rolled back");
     ck_assert_ptr_null(strstr(text_of(status()->stop_text), "admin start"));
