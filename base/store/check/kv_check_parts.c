@@ -91,6 +91,17 @@ static enum err read_current(const struct kv_store *store, char ret_name[LINE_BY
                : ERR_CORRUPT;
 }
 
+/* With a journal, writes need not wait: the flush may be queued behind a large one. */
+static enum err touch_manifest(struct kv_store *store)
+{
+    if (kv_journal_is_active(store->journal))
+        return kv_rocksdb_touch_manifest(store->db);
+    (void)pthread_mutex_lock(&store->writing);
+    enum err err = kv_rocksdb_touch_manifest(store->db);
+    (void)pthread_mutex_unlock(&store->writing);
+    return err;
+}
+
 /* A manifest that has lost its last records looks intact. So RocksDB appends one more, at the
  * offset that it remembers: that leaves a hole in a truncated file. It also waits for any record
  * that is being written. */
@@ -101,7 +112,7 @@ static enum err verify_named_manifest(struct kv_store *store, const char *name, 
     uint64_t after = 0;
     enum err err = size_of(store, path_of(store, name, path), &before);
     if (err == ERR_OK && kv_headroom_claim_manifest(store->headroom))
-        err = kv_rocksdb_touch_manifest(store->db);
+        err = touch_manifest(store);
     if (err == ERR_OK)
         err = size_of(store, path, &after);
     if (err != ERR_OK)
@@ -235,10 +246,11 @@ static enum err remove_identity(struct kv_store *store)
                                                          : err_of_errno(errno);
 }
 
+/* RocksDB's WAL comes first: the check of the manifest may replace it, and its damage with it. */
 const struct kv_check_part kv_check_parts[KV_CHECK_PARTS] = {
+    {"RocksDB's WAL", verify_logs, retire_logs},
     {"the MANIFEST or CURRENT", verify_manifest, rewrite_manifest},
     {"the WAL (journal)", verify_journal, rewrite_journal},
-    {"RocksDB's WAL", verify_logs, retire_logs},
     {"a segment of the value log", verify_segments, rewrite_segments},
     {"the file IDENTITY", verify_identity, remove_identity},
 };

@@ -185,7 +185,8 @@ void kv_rocksdb_stop_manual_compactions(struct kv_rocksdb *db);
 
 /* ---- writing files again; errors as kv_rocksdb_batch_write ---- */
 
-/* Appends a record without effect to the manifest, and writes a new file of options. */
+/* Appends a record without effect to the manifest. While no other thread writes to the write-ahead
+ * log: the witness would count sequence numbers that a crash can still take back. */
 enum err kv_rocksdb_touch_manifest(struct kv_rocksdb *db);
 /* The same for the write-ahead log, so that the next flush of all families begins a new one. While
  * no other thread writes. */

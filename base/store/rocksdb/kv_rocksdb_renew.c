@@ -24,14 +24,19 @@ enum err kv_rocksdb_touch_wal(struct kv_rocksdb *db)
     return delete_setting(db, db->unsynced, slice_of_text("\xff"));
 }
 
-/* The option has this value already. */
+/* Every flush is recorded in the manifest, in any version of RocksDB. These two writes cancel each
+ * other, so the flush leaves no SST file. */
 enum err kv_rocksdb_touch_manifest(struct kv_rocksdb *db)
 {
-    const char *name = "max_write_buffer_number";
-    const char *value = "2";
+    static const char key[] = "\xfe";
     char *message = NULL;
-    rocksdb_set_options_cf(db->handle, db->settings, 1, &name, &value, &message);
-    return kv_rocksdb_take_err(message, ERR_DISK_LOST, NULL, 0);
+    rocksdb_writebatch_t *batch = rocksdb_writebatch_create();
+    rocksdb_writebatch_put_cf(batch, db->settings, key, strlen(key), "", 0);
+    rocksdb_writebatch_singledelete_cf(batch, db->settings, key, strlen(key));
+    rocksdb_write(db->handle, db->unlogged, batch, &message);
+    rocksdb_writebatch_destroy(batch);
+    enum err err = kv_rocksdb_take_err(message, ERR_DISK_LOST, NULL, 0);
+    return err != ERR_OK ? err : kv_rocksdb_flush(db, db->family_count, NULL, 0);
 }
 
 /* The old manifest grows to its limit, and the new one begins with up to half of that. */
