@@ -35,7 +35,8 @@
     F(U64, late_ms, 0)     /* at its measured rate, the pass overruns its period by this much */   \
     F(U64, fragments_corrupt, 0) /* found since the process started */                             \
     F(U64, fragments_lacking, 0) /* missing or corrupt, and not rebuilt yet */                     \
-    F(BOOL, is_auditing, 0)      /* it may still find more, although the pass has ended (R109) */
+    F(BOOL, is_auditing, 0)      /* it may still find more, although the pass has ended (R109) */  \
+    F(BOOL, is_conclusive, 0)    /* no damage means intact; false from 0.6.0 and before (R134) */
 
 /* A background job that is running on a node. */
 #define WIRE_FIELDS_job(F)                                                                         \

@@ -153,7 +153,7 @@ static bool awaits_discard(const struct scrub *scrub, const struct scrub_damage 
 }
 
 /* Damage that was repaired before a whole pass is history; that of a chain which the pass did not
- * meet, or which has gone to other nodes, went with it. */
+ * meet went with it. */
 bool scrub_end(struct scrub *scrub, const struct scrub_next *from, uint64_t wall_ms)
 {
     if (!is_under_way(scrub, from))
@@ -168,9 +168,7 @@ bool scrub_end(struct scrub *scrub, const struct scrub_next *from, uint64_t wall
         plan_retry(scrub, wall_ms);
     for (uint32_t i = scrub->damage_count; i-- > 0 && !unverified->needs_pass;) {
         const struct scrub_damage *damage = &scrub->damages[i];
-        uint64_t last_ms = damage->is_gone ? damage->found_ms : damage->seen_ms;
-        if (damage->repaired_ms != 0)
-            last_ms = damage->repaired_ms;
+        uint64_t last_ms = damage->repaired_ms != 0 ? damage->repaired_ms : damage->seen_ms;
         if (last_ms < scrub->begun_ms && !awaits_discard(scrub, damage))
             forget(scrub, i);
     }
@@ -405,6 +403,14 @@ void scrub_judged(struct scrub *scrub, uint32_t chain, const char *damage, bool 
     text_format(known->text, sizeof known->text, "%s", damage);
 }
 
+void scrub_stale_damaged(struct scrub *scrub, uint32_t chain, const char *damage, uint64_t wall_ms)
+{
+    if (scrub_is_damaged(scrub, chain))
+        return;
+    scrub_judged(scrub, chain, damage, false, wall_ms);
+    open_damage(scrub, chain)->is_stale = true;
+}
+
 void scrub_copy_judged(struct scrub *scrub, uint32_t number, uint32_t chain, const char *damage,
                        uint64_t wall_ms)
 {
@@ -459,6 +465,7 @@ void scrub_replica(struct scrub *scrub, uint32_t chain, const struct scrub_repli
     damage->is_deleted = replica->is_deleted;
     damage->is_out = !replica->is_serving;
     damage->is_gone = !replica->is_serving && !replica->is_joining;
+    damage->is_stale = damage->is_stale && damage->is_gone;
     damage->is_known = damage->is_known && replica->is_serving;
     damage->repair = replica->is_serving ? replica->repair : WIRE_REPAIR_RESYNC;
     if (damage->is_known && !damage->is_table && replica->is_whole)
@@ -591,6 +598,7 @@ void scrub_tell(const struct scrub *scrub, struct wire_scrub *ret_told,
         .last_bytes = scrub->last_bytes,
         .damages = damages,
         .deadline_ms = deadline_ms(scrub),
+        .is_conclusive = true,
     };
     if (scrub->is_running) {
         ret_told->pass_ms = scrub->begun_ms;
@@ -619,7 +627,7 @@ void scrub_tell(const struct scrub *scrub, struct wire_scrub *ret_told,
             if (is_open != (round == 0) || is_told_as_chain)
                 continue;
             bool is_set_aside = damage->repair == WIRE_REPAIR_SET_ASIDE;
-            ret_told->damaged += is_open;
+            ret_told->damaged += is_open && (!damage->is_stale || damage->is_table);
             if (ret_told->damages_count < BOUND_DAMAGES)
                 damages[ret_told->damages_count++] = (struct wire_damage){
                     .chain = is_set_aside ? damage->copy_of : damage->chain,

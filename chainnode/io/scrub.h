@@ -41,6 +41,7 @@ struct scrub_damage {
     uint64_t repaired_ms; /* 0: not yet */
     bool is_out;          /* the node does not serve in the chain since: a copy will come */
     bool is_gone;         /* nor is it copied to */
+    bool is_stale;        /* see scrub_stale_damaged */
     bool is_deleted;      /* its disk has no copy of the chain any more */
     bool is_known;        /* the core knows of it too, and so can tell when it is repaired */
     uint8_t repair;       /* enum wire_repair */
@@ -156,6 +157,9 @@ void scrub_passed(struct scrub *scrub, const struct scrub_next *from, uint32_t c
 /* What came of it: what was found, or NULL: it is whole. */
 void scrub_judged(struct scrub *scrub, uint32_t chain, const char *damage, bool is_table,
                   uint64_t wall_ms);
+/* The same for damage in a replica of a chain in which the node has no role. It is listed, but
+ * counts as a damaged replica only once the node has a role: until then, no client reads it. */
+void scrub_stale_damaged(struct scrub *scrub, uint32_t chain, const char *damage, uint64_t wall_ms);
 /* The same for the set-aside copy `number` of `chain`; "": it is intact. */
 void scrub_copy_judged(struct scrub *scrub, uint32_t number, uint32_t chain, const char *damage,
                        uint64_t wall_ms);

@@ -198,7 +198,11 @@ void verifier_done_release(struct verifier_done *done)
 void verifier_judge(struct verifier *verifier, const struct verifier_done *done, bool has_role)
 {
     const struct cn_verified *verified = done->verified;
-    if (done->err != ERR_OK || verified->is_syncing || done->chain >= CN_SET_ASIDE_FIRST)
+    if (done->err != ERR_OK || done->chain >= CN_SET_ASIDE_FIRST)
+        return;
+    /* A half-copied replica lacks records and chunks anyway. Only what is corrupt in it counts. */
+    if (verified->is_syncing && verified->damaged_chunks == 0 &&
+        verified->lost_values <= verified->placeholders)
         return;
     bool is_whole = cn_verified_is_whole(verified);
     if (is_whole && !verified->has_values)
@@ -211,12 +215,12 @@ void verifier_judge(struct verifier *verifier, const struct verifier_done *done,
                   has_role ? "true" : "false",
                   log_quote(slice_of_text(text), quoted, sizeof quoted));
     }
-    bool is_deleted = is_whole && !verified->has_chain;
-    if (!has_role && !verified->has_bad_table && !is_deleted)
-        return;
     lock(verifier);
-    scrub_judged(&verifier->scrub, done->chain, is_whole ? NULL : text, verified->has_bad_table,
-                 clock_wall_ms());
+    if (!is_whole && !has_role && !verified->has_bad_table)
+        scrub_stale_damaged(&verifier->scrub, done->chain, text, clock_wall_ms());
+    else
+        scrub_judged(&verifier->scrub, done->chain, is_whole ? NULL : text, verified->has_bad_table,
+                     clock_wall_ms());
     if (!is_whole && has_role)
         scrub_damage_known(&verifier->scrub, done->chain, text, clock_wall_ms());
     unlock(verifier);

@@ -33,8 +33,8 @@ void verifier_stored(struct verifier *verifier, uint64_t batches);
 /* The oldest result that was not taken. False: there is none. Release it. */
 bool verifier_take(struct verifier *verifier, struct verifier_done *ret_done);
 void verifier_done_release(struct verifier_done *done);
-/* What it says of damage, for status. has_role: the node serves in that chain; what is left of one
- * that other nodes have is nobody's loss, unless a table of the store is bad. */
+/* Records what it says of damage, for status. A stale replica counts too: a failing disk is slow,
+ * so its node is often out of its chains. has_role: the node is a member or the joiner. */
 void verifier_judge(struct verifier *verifier, const struct verifier_done *done, bool has_role);
 
 /* That chain has rows in a table that cannot be read: the core met them, or who copied the store.

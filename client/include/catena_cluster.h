@@ -58,7 +58,9 @@ struct catena_damage {
 struct catena_scrub {
     uint32_t node;
     bool is_running;
-    bool is_waiting;  /* running, and standing still until the disk has space */
+    bool is_waiting; /* running, and standing still until the disk has space */
+    /* False if the node or the leader runs 0.6.0 or older: a pass may then leave out damage. */
+    bool is_conclusive;
     uint64_t pass_ms; /* when the pass began that runs */
     uint32_t chains;  /* of the node, and how many are read */
     uint32_t chains_done;

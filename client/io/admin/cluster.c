@@ -67,6 +67,7 @@ static void take_scrubs(struct box *box, const struct wire_admin_reply *reply)
             .node = from->node,
             .is_running = from->state == WIRE_SCRUB_RUNNING || from->state == WIRE_SCRUB_WAITING,
             .is_waiting = from->state == WIRE_SCRUB_WAITING,
+            .is_conclusive = from->is_conclusive,
             .pass_ms = from->pass_ms,
             .chains = from->chains,
             .chains_done = from->chains_done,

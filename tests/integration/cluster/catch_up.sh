@@ -79,6 +79,8 @@ stop node-1
 stop node-2
 "$catena" cp -r --quiet catena:data/in "$work/out" >/dev/null || die "cp from node 3"
 until_true 30 "two nodes are down" status_is '[.nodes[] | select(.state == "down")] | length == 2'
+refused 1 'node 1 is down' "$catena" admin scrub --wait
+[ "$(grep -cE '^node ([12]: not verified;|3: intact$)' "$work/stdout")" -eq 3 ] || complain "verdicts: $(cat "$work/stdout")"
 "$catena" admin scrub 2>&1 | grep 'node 2 is down and is left out' >/dev/null || complain "the scrub skips nodes silently"
 diff -r "$work/in" "$work/out" >/dev/null || complain "the objects have changed"
 [ "$("$catena" get data/missed-by-3 -)" = missed-by-3 ] || complain "node 3 lacks the put that it missed"

@@ -99,6 +99,7 @@ case_released_store() {
     write mixed
     must admin bucket-coding data --wait
     all_coded 3+1
+    refused 1 'node 3 may hide damage' "$catena" admin scrub --wait
     replace "$today" node-{3,4}
     must admin scrub --wait
     rebuild 1

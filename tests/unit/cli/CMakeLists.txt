@@ -11,7 +11,7 @@ catena_unit_test(typed_files LIBS catena_cli catena_gateway_sts catena_gateway_t
                          ${gateway}/federation/key_cache.c ${gateway}/notify/targets.c ${gateway}/state/authorities.c
                          ${gateway}/state/ticker.c)
 catena_unit_test(tools_s3_listing LIBS catena_tools_shared)
-foreach(name cli_failure cli_filter cli_import_core cli_preserve cli_upload)
+foreach(name cli_failure cli_filter cli_import_core cli_preserve cli_scrub_watch cli_upload)
   catena_unit_test(${name} LIBS catena_cli)
 endforeach()
 add_subdirectory(server)

@@ -6,49 +6,21 @@
 #include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 #include "base/daemon/args.h"
 #include "tools/catena/admin/scrub_view.h"
+#include "tools/catena/admin/scrub_watch.h"
 #include "tools/catena/common/progress.h"
 #include "tools/shared/cluster_view.h"
 #include "tools/shared/status_document.h"
 
-/* Another member has to read its rows before the damaged copy goes. If nothing comes of it for so
- * long, the damage is told as not repaired. */
-enum { POLL_MS = 200, REPAIR_BEGINS_MS = 600000 };
-
-/* A compaction can take a disk below its reserve for a moment. After this long it counts as full.
- */
-enum { SCRUB_FULL_MS = 10000 };
-
-/* A node's pass that is waited for: over when a later one than before is the last complete one. A
- * node that has lost its disk reports none. */
-struct pass {
-    uint32_t node;
-    uint64_t before_ms; /* last_begun_ms before it was asked for */
-    bool is_known;      /* the node has reported its scrub, so that and corrupt_before are set */
-    bool is_over;
-    bool had_damage;         /* when the node last reported its end */
-    uint64_t full_since_ms;  /* since when it has waited for disk space; 0: it does not */
-    uint64_t corrupt_before; /* fragments that the node had found earlier */
-    bool has_bad_fragments;  /* it has found more since */
-    bool is_audited;         /* the comparison of slots that follows the pass is over */
-};
+enum { POLL_MS = 200 };
 
 struct waiting {
     struct cli *cli;
-    struct pass *passes;
-    size_t pass_count;
+    uint32_t node;                  /* 0: all nodes, and the masters */
     struct catena_cluster *cluster; /* the newest state */
-    size_t found;                   /* damages of these passes, repaired or not */
-    bool has_given_up;              /* one of them was given up instead */
-    size_t open;
-    uint64_t open_fragments;
-    uint32_t unverified_node; /* one that could not verify everything; 0: none */
-    uint32_t full_node;       /* one whose full disk holds up its pass; 0: none */
-    bool is_hopeful;          /* others have those chains */
-    uint64_t stuck_since_ms; /* nothing but damage whose repair has not begun is left; 0: more is */
+    struct scrub_watch watch;
 };
 
 static enum cli_exit get_cluster(struct cli *cli, struct catena_cluster **cluster)
@@ -89,151 +61,9 @@ static void warn_of_absent_nodes(const struct waiting *waiting)
     }
 }
 
-static void note_before(const struct catena_cluster *cluster, const struct catena_scrub *scrub,
-                        uint64_t before_ms, struct pass *pass)
-{
-    pass->is_known = true;
-    pass->before_ms = before_ms;
-    pass->corrupt_before = cluster->fragment_scrubs[scrub - cluster->scrubs].corrupt;
-}
-
-/* Before the order: a small node is done before we look. */
-static void note_passes(struct waiting *waiting, uint32_t node)
-{
-    const struct catena_cluster *cluster = waiting->cluster;
-    waiting->passes = cli_alloc((cluster->node_count + 1) * sizeof *waiting->passes);
-    for (size_t i = 0; i < cluster->node_count; i++) {
-        const struct catena_node *found = &cluster->nodes[i];
-        if ((node != 0 && node != found->node) || !view_node_is_alive(found))
-            continue;
-        const struct catena_scrub *scrub = view_scrub(cluster, found->node);
-        struct pass *pass = &waiting->passes[waiting->pass_count++];
-        *pass = (struct pass){.node = found->node};
-        if (scrub != NULL)
-            note_before(cluster, scrub, scrub->last_begun_ms, pass);
-    }
-}
-
-/* A replica of the chain has lost something. If that is a record, no resync from it can finish. */
-static bool has_loss(const struct catena_cluster *cluster, uint32_t chain)
-{
-    for (size_t i = 0; i < cluster->scrub_count; i++) {
-        const struct catena_scrub *scrub = &cluster->scrubs[i];
-        for (size_t k = 0; k < scrub->damage_count; k++)
-            if (scrub->damages[k].chain == chain &&
-                view_repair(cluster, scrub->node, &scrub->damages[k]) == VIEW_LOST)
-                return true;
-    }
-    return false;
-}
-
-static void count_damages(struct waiting *waiting, const struct catena_scrub *scrub,
-                          bool *is_moving)
-{
-    size_t open = 0;
-    for (size_t i = 0; i < scrub->damage_count; i++) {
-        enum view_repair repair = view_repair(waiting->cluster, scrub->node, &scrub->damages[i]);
-        if (repair == VIEW_UNVERIFIED) {
-            waiting->unverified_node = scrub->node;
-            continue;
-        }
-        bool is_open = scrub->damages[i].repaired_ms == 0;
-        bool is_found = is_open || scrub->damages[i].found_ms >= scrub->last_begun_ms;
-        waiting->found += is_found;
-        waiting->has_given_up = waiting->has_given_up || (is_found && repair == VIEW_GIVEN_UP);
-        open += is_open;
-        *is_moving = *is_moving || (repair == VIEW_COPYING &&
-                                    !has_loss(waiting->cluster, scrub->damages[i].chain));
-        waiting->is_hopeful =
-            waiting->is_hopeful || repair == VIEW_WAITING || repair == VIEW_FETCHING;
-    }
-    waiting->open += scrub->damaged > open ? scrub->damaged : open;
-}
-
-static void count_fragments(struct waiting *waiting, struct pass *pass,
-                            const struct catena_scrub *scrub)
-{
-    const struct catena_cluster *cluster = waiting->cluster;
-    const struct catena_fragment_scrub *now = &cluster->fragment_scrubs[scrub - cluster->scrubs];
-    if (cluster->coding == NULL)
-        return;
-    if (now->corrupt > pass->corrupt_before || now->lacking > 0)
-        pass->has_bad_fragments = true;
-    pass->corrupt_before = now->corrupt; /* a restart resets it */
-    pass->is_audited = pass->is_audited || (pass->is_over && !now->is_auditing);
-    waiting->found += pass->has_bad_fragments;
-    waiting->open_fragments += now->lacking;
-    if (pass->is_over && (!pass->is_audited || now->lacking > 0) &&
-        cluster->coding->groups_unreadable == 0)
-        waiting->is_hopeful = true;
-}
-
-static bool is_held_by_full_disk(struct pass *pass, const struct catena_scrub *scrub)
-{
-    if (pass->is_over || !scrub->is_waiting)
-        pass->full_since_ms = 0;
-    else if (pass->full_since_ms == 0)
-        pass->full_since_ms = clock_ms();
-    return pass->full_since_ms != 0 && clock_ms() >= pass->full_since_ms + SCRUB_FULL_MS;
-}
-
-/* *ret_done: nothing is left to wait for. */
-static enum cli_exit look(struct waiting *waiting, struct progress *progress, bool *ret_done)
-{
-    uint64_t done = 0;
-    uint64_t total = 0;
-    bool is_moving = false;
-    waiting->found = 0;
-    waiting->open = 0;
-    waiting->open_fragments = 0;
-    waiting->is_hopeful = false;
-    waiting->full_node = 0;
-    waiting->unverified_node = 0;
-    for (size_t i = 0; i < waiting->pass_count; i++) {
-        struct pass *pass = &waiting->passes[i];
-        const struct catena_scrub *scrub = view_scrub(waiting->cluster, pass->node);
-        if (scrub == NULL) { /* the node is away, or the masters elect: it goes on later */
-            is_moving = true;
-            continue;
-        }
-        if (!pass->is_known) /* it has the order by now: that pass runs, or was the last */
-            note_before(waiting->cluster, scrub, scrub->is_running ? scrub->last_begun_ms : 0,
-                        pass);
-        bool has_ended = scrub->last_begun_ms > pass->before_ms;
-        pass->is_over = pass->is_over || has_ended;
-        if (!pass->is_over && !scrub->is_running)
-            return cli_error(
-                waiting->cli, CLI_FAILED,
-                "admin scrub: the scrub of node %" PRIu32
-                " was stopped, or the node has lost its data: see catena status and its log",
-                pass->node);
-        done += pass->is_over ? scrub->last_bytes : scrub->bytes_done;
-        total += pass->is_over ? scrub->last_bytes : scrub->bytes;
-        bool is_node_moving = !pass->is_over;
-        size_t found = waiting->found;
-        count_damages(waiting, scrub, &is_node_moving);
-        if (has_ended)
-            pass->had_damage = waiting->found > found;
-        else /* the node may have forgotten it since */
-            waiting->found += pass->had_damage;
-        count_fragments(waiting, pass, scrub);
-        if (is_held_by_full_disk(pass, scrub))
-            waiting->full_node = pass->node; /* a resync to it waits too */
-        else
-            is_moving = is_moving || is_node_moving;
-    }
-    progress_update(progress, done, total == 0 ? PROGRESS_UNKNOWN : total, 0);
-    if (is_moving || (waiting->open == 0 && !waiting->is_hopeful))
-        waiting->stuck_since_ms = 0;
-    else if (waiting->stuck_since_ms == 0)
-        waiting->stuck_since_ms = clock_ms();
-    *ret_done = !is_moving &&
-                (!waiting->is_hopeful || clock_ms() >= waiting->stuck_since_ms + REPAIR_BEGINS_MS);
-    return CLI_OK;
-}
-
 static enum cli_exit wait_for_end(struct waiting *waiting)
 {
+    struct scrub_watch *watch = &waiting->watch;
     struct progress progress;
     progress_init(&progress, waiting->cli, "scrub");
     interrupt_catch();
@@ -241,8 +71,9 @@ static enum cli_exit wait_for_end(struct waiting *waiting)
     enum cli_exit exit = CLI_OK;
     while (exit == CLI_OK && !is_done) {
         exit = get_cluster(waiting->cli, &waiting->cluster);
-        if (exit == CLI_OK)
-            exit = look(waiting, &progress, &is_done);
+        is_done = exit == CLI_OK && scrub_watch_look(watch, waiting->cluster, clock_ms());
+        progress_update(&progress, watch->bytes_done,
+                        watch->bytes == 0 ? PROGRESS_UNKNOWN : watch->bytes, 0);
         if (exit == CLI_OK && !is_done)
             (void)poll(NULL, 0, POLL_MS);
         if (interrupt_seen())
@@ -253,56 +84,142 @@ static enum cli_exit wait_for_end(struct waiting *waiting)
     return exit;
 }
 
+/* ---- the verdicts ---- */
+
+/* Each follows "node N ". */
+static const char *const gap_texts[] = {
+    [SCRUB_GAP_NONE] = NULL,
+    [SCRUB_GAP_DOWN] = "is down: scrub it when it is back, or remove it",
+    [SCRUB_GAP_STOPPED] = "was stopped in its scrub, or has lost its data: see its log",
+    [SCRUB_GAP_FULL] = "has a full disk, so its scrub waits: delete objects or free space there",
+    [SCRUB_GAP_UNREAD] = "could not verify everything: check its log and disk",
+    [SCRUB_GAP_UNAUDITED] = "could not check that it has all its fragments: see catena status",
+    [SCRUB_GAP_CHAIN_DOWN] = "has a replica of a chain that is down: see catena status",
+    [SCRUB_GAP_REBUILDING] = "is being resynced: scrub it again when its chains are healthy",
+    [SCRUB_GAP_OLD] = "may hide damage: upgrade it and the masters, and scrub it again",
+};
+
+/* `json` is NULL for text. `kind` is "node" or "master". */
+static void print_verdict(struct json *json, const char *kind, uint32_t id, bool has_damage,
+                          enum scrub_gap gap)
+{
+    const char *verdict = has_damage              ? "damaged"
+                          : gap != SCRUB_GAP_NONE ? "not verified"
+                                                  : "intact";
+    if (json != NULL) {
+        json_object(json, NULL);
+        json_number(json, kind, id);
+        json_text(json, "verdict", verdict);
+        json_text(json, "reason", gap_texts[gap]);
+        json_end(json);
+    } else if (gap == SCRUB_GAP_NONE) {
+        (void)printf("%s %" PRIu32 ": %s\n", kind, id, verdict);
+    } else {
+        (void)printf("%s %" PRIu32 ": %s; it %s\n", kind, id, verdict, gap_texts[gap]);
+    }
+}
+
+/* A master that runs has answered the order with its result, and damage there has failed it. */
+static bool is_left_out(const struct waiting *waiting, const struct catena_master *master)
+{
+    return waiting->node == 0 && !master->is_reachable;
+}
+
+static void print_verdicts(const struct waiting *waiting, struct json *json)
+{
+    for (size_t i = 0; i < waiting->watch.disk_count; i++) {
+        const struct scrub_disk *disk = &waiting->watch.disks[i];
+        print_verdict(json, "node", disk->node, disk->has_damage, disk->gap);
+    }
+    for (size_t i = 0; i < waiting->cluster->master_count; i++)
+        if (is_left_out(waiting, &waiting->cluster->masters[i]))
+            print_verdict(json, "master", waiting->cluster->masters[i].master, false,
+                          SCRUB_GAP_DOWN);
+}
+
+/* All disks as one. Its gap is that of *ret_kind `node`: a full disk, or else the first. */
+static struct scrub_disk sum_up(const struct waiting *waiting, const char **ret_kind)
+{
+    struct scrub_disk sum = {0};
+    *ret_kind = "node";
+    for (size_t i = 0; i < waiting->watch.disk_count; i++) {
+        const struct scrub_disk *disk = &waiting->watch.disks[i];
+        sum.has_damage = sum.has_damage || disk->has_damage;
+        sum.has_given_up = sum.has_given_up || disk->has_given_up;
+        sum.open += disk->open;
+        sum.open_fragments += disk->open_fragments;
+        if (sum.gap == SCRUB_GAP_NONE || disk->gap == SCRUB_GAP_FULL) {
+            sum.gap = disk->gap;
+            sum.node = disk->node;
+        }
+    }
+    for (size_t i = 0; i < waiting->cluster->master_count && sum.gap == SCRUB_GAP_NONE; i++) {
+        if (!is_left_out(waiting, &waiting->cluster->masters[i]))
+            continue;
+        sum.gap = SCRUB_GAP_DOWN;
+        sum.node = waiting->cluster->masters[i].master;
+        *ret_kind = "master";
+    }
+    return sum;
+}
+
+static enum cli_exit exit_of(const struct scrub_disk *sum, const char **ret_result)
+{
+    if (sum->open > 0 || sum->open_fragments > 0) {
+        *ret_result = "damaged";
+        return CLI_CORRUPT;
+    }
+    if (sum->gap != SCRUB_GAP_NONE) {
+        *ret_result = "incomplete";
+        return sum->gap == SCRUB_GAP_FULL ? CLI_NO_SPACE : CLI_FAILED;
+    }
+    *ret_result = !sum->has_damage ? "whole" : sum->has_given_up ? "given-up" : "repaired";
+    return sum->has_damage ? CLI_DEGRADED : CLI_OK;
+}
+
 static enum cli_exit report(const struct waiting *waiting)
 {
-    bool is_damaged = waiting->open > 0 || waiting->open_fragments > 0;
-    enum cli_exit exit = is_damaged ? CLI_CORRUPT : (waiting->found > 0 ? CLI_DEGRADED : CLI_OK);
-    const char *result = exit == CLI_OK ? "whole" : (exit == CLI_DEGRADED ? "repaired" : "damaged");
-    if (exit == CLI_DEGRADED && waiting->has_given_up)
-        result = "given-up";
-    if ((waiting->full_node != 0 || waiting->unverified_node != 0) && exit != CLI_CORRUPT) {
-        exit = waiting->full_node != 0 ? CLI_NO_SPACE : CLI_FAILED;
-        result = "incomplete";
-    }
+    const char *kind = NULL;
+    const char *result = NULL;
+    const struct scrub_disk sum = sum_up(waiting, &kind);
+    enum cli_exit exit = exit_of(&sum, &result);
     if (waiting->cli->is_json) {
         struct json json;
         json_begin(&json, stdout);
         json_text(&json, "operation", "scrub");
         json_text(&json, "result", result);
         status_document_scrubs(&json, waiting->cluster);
+        json_array(&json, "verdicts");
+        print_verdicts(waiting, &json);
         json_finish(&json);
         return exit;
     }
-    if (exit != CLI_OK || !waiting->cli->is_quiet)
+    if (exit != CLI_OK || !waiting->cli->is_quiet) {
         view_print_scrubs(waiting->cluster);
+        print_verdicts(waiting, NULL);
+    }
     (void)fflush(stdout);
     view_warn_of_chains_down(waiting->cli, waiting->cluster);
-    if (exit == CLI_NO_SPACE)
-        return cli_error(waiting->cli, exit,
-                         "admin scrub: the disk of node %" PRIu32
-                         " is full, so its scrub waits. Delete objects or free space there, and it "
-                         "resumes automatically",
-                         waiting->full_node);
-    if (exit == CLI_FAILED)
-        return cli_error(waiting->cli, exit,
-                         "admin scrub: node %" PRIu32
-                         " could not verify everything: see above, and check its log and disk",
-                         waiting->unverified_node);
-    if (exit == CLI_CORRUPT && waiting->open == 0)
+    if (exit == CLI_NO_SPACE || exit == CLI_FAILED)
+        return cli_error(waiting->cli, exit, "admin scrub: %s %" PRIu32 " %s", kind, sum.node,
+                         gap_texts[sum.gap]);
+    if (exit == CLI_CORRUPT && sum.open == 0)
         return cli_error(
             waiting->cli, exit,
             "%" PRIu64
             " fragments are not rebuilt: start any node that is down, and see catena admin damaged",
-            waiting->open_fragments);
+            sum.open_fragments);
     if (exit == CLI_CORRUPT)
         return cli_error(waiting->cli, exit,
                          "%zu corrupt replicas are not repaired: see above for what to do",
-                         waiting->open);
+                         sum.open);
     if (exit == CLI_DEGRADED)
         cli_note(waiting->cli, "corruption was found and %s: check the disks of these nodes",
-                 waiting->has_given_up ? "given up" : "repaired");
+                 sum.has_given_up ? "given up" : "repaired");
     return exit;
 }
+
+/* ---- the order ---- */
 
 static enum cli_exit finish(struct cli *cli, bool stops)
 {
@@ -320,15 +237,16 @@ static enum cli_exit finish(struct cli *cli, bool stops)
 }
 
 static enum cli_exit order(struct waiting *waiting, const struct admin_scrub_options *options,
-                           uint32_t node, uint64_t rate)
+                           uint64_t rate)
 {
     struct cli *cli = waiting->cli;
+    uint32_t node = waiting->node;
     enum cli_exit exit = get_cluster(cli, &waiting->cluster);
     if (exit == CLI_OK)
         exit = check_node(waiting, node);
     if (exit != CLI_OK)
         return exit;
-    note_passes(waiting, node);
+    scrub_watch_begin(&waiting->watch, waiting->cluster, node, clock_ms());
     enum catena_status status = options->stops ? catena_admin_scrub_stop(cli->client, node)
                                                : catena_admin_scrub_start(cli->client, node, rate);
     if (status != CATENA_OK)
@@ -358,9 +276,9 @@ enum cli_exit admin_scrub_run(struct cli *cli, const struct admin_scrub_options 
     enum cli_exit exit = cli_open(cli);
     if (exit != CLI_OK)
         return exit;
-    struct waiting waiting = {.cli = cli};
-    exit = order(&waiting, options, (uint32_t)node, rate);
+    struct waiting waiting = {.cli = cli, .node = (uint32_t)node};
+    exit = order(&waiting, options, rate);
     catena_cluster_free(waiting.cluster);
-    free(waiting.passes);
+    free(waiting.watch.disks);
     return exit;
 }

@@ -301,8 +301,12 @@ START_TEST(damage_goes_with_its_chain)
     ck_assert_uint_eq(scrub.damages[0].chain, 5);
     scrub_order(&scrub, 2, 0, false, 3000000);
     scrub_replica(&scrub, 5, &(struct scrub_replica){.is_serving = false, .is_joining = false},
-                  0); /* other nodes have it now */
+                  0); /* other nodes have it now, but it is still on this disk */
     read_all(3000001);
+    ck_assert_uint_eq(tell().damaged, 1);
+    verified(5, NULL, true, 3000002); /* it was deleted */
+    scrub_order(&scrub, 3, 0, false, 4000000);
+    read_all(4000001);
     ck_assert_uint_eq(scrub.damage_count, 0);
 }
 END_TEST

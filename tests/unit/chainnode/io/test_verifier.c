@@ -200,7 +200,7 @@ START_TEST(damage_is_found_and_told_until_it_is_repaired)
 }
 END_TEST
 
-START_TEST(what_is_left_of_a_chain_that_others_have_is_nobodys_loss)
+START_TEST(damage_in_a_stale_replica_is_reported)
 {
     uint8_t key[CN_CHUNK_KEY_BYTES];
     cn_chunk_key(0, (struct id128){0, 7}, 0, key);
@@ -209,8 +209,24 @@ START_TEST(what_is_left_of_a_chain_that_others_have_is_nobodys_loss)
     struct verifier_done done = next_done();
     ck_assert(!cn_verified_is_whole(done.verified));
     verifier_judge(verifier, &done, false);
+    ck_assert(told().damages_count == 1 && told().damages[0].repaired_ms == 0);
     ck_assert_uint_eq(told().damaged, 0);
+    verifier_replica(verifier, 0, &(struct scrub_replica){.is_joining = true});
+    ck_assert_uint_eq(told().damaged, 1);
     verifier_done_release(&done);
+}
+END_TEST
+
+START_TEST(a_half_copied_replica_is_damaged_by_what_is_corrupt_and_not_by_what_it_lacks)
+{
+    static struct cn_verified half = {.has_chain = true, .has_values = true, .is_syncing = true};
+    const struct verifier_done done = {.verified = &half};
+    half.chunks_missing = 1;
+    verifier_judge(verifier, &done, true);
+    ck_assert_uint_eq(told().damaged, 0);
+    half.damaged = half.damaged_chunks = 1;
+    verifier_judge(verifier, &done, true);
+    ck_assert_uint_eq(told().damaged, 1);
 }
 END_TEST
 
@@ -407,7 +423,9 @@ int main(void)
     tcase_add_test(tcase, a_proof_sees_what_was_emitted_before_it);
     tcase_add_test(tcase, a_pass_reads_every_chain);
     tcase_add_test(tcase, damage_is_found_and_told_until_it_is_repaired);
-    tcase_add_test(tcase, what_is_left_of_a_chain_that_others_have_is_nobodys_loss);
+    tcase_add_test(tcase, damage_in_a_stale_replica_is_reported);
+    tcase_add_test(tcase,
+                   a_half_copied_replica_is_damaged_by_what_is_corrupt_and_not_by_what_it_lacks);
     tcase_add_test(tcase, a_corrupt_chunk_of_a_deleted_object_is_no_damage);
     tcase_add_test(tcase, it_stops_at_once_and_goes_on_after_a_restart);
     tcase_add_loop_test(tcase, no_replica_is_verified_from_the_cache, 0, 2);
