@@ -1,7 +1,7 @@
 /* Reading what the device holds, not what the kernel remembers of it. For any thread.
  *
- * The page cache is left as it is: it may have the last intact copy. Only a file system without
- * direct I/O has to drop the pages instead. */
+ * The page cache is left as it is: it may have the last intact copy. Only where the file system
+ * would answer a direct read from it are the pages dropped (disk_read_bypass_cache). */
 #ifndef CATENA_BASE_SYSTEM_DEVICE_READ_H
 #define CATENA_BASE_SYSTEM_DEVICE_READ_H
 

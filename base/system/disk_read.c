@@ -3,16 +3,61 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <linux/fiemap.h>
+#include <linux/fs.h>
+#include <linux/magic.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <sys/stat.h>
+#include <sys/vfs.h>
 #include <time.h>
 #include <unistd.h>
 
+#include "base/buf.h"
 #include "base/system/file.h"
 
 enum { PROBED_FILES_MIN = 3, PROBED_FILES_MAX = 8 };
 enum { FOLIO_BYTES_MAX = 2 << 20 };
 enum { DESCRIPTOR_WAIT_MS = 5000, PERIOD_MS = 10 };
+
+/* ---- past the page cache ---- */
+
+/* btrfs reads compressed and inline extents through the page cache, and all others directly. */
+static bool has_plain_extents(int fd, uint64_t offset, size_t length)
+{
+    uint32_t count = (uint32_t)(length / DISK_BLOCK_BYTES);
+    struct fiemap *map = mem_calloc(1, sizeof *map + count * sizeof map->fm_extents[0]);
+    *map = (struct fiemap){.fm_start = offset, .fm_length = length, .fm_extent_count = count};
+    bool is_plain = ioctl(fd, FS_IOC_FIEMAP, map) == 0;
+    for (uint32_t i = 0; is_plain && i < map->fm_mapped_extents && i < count; i++)
+        is_plain = (map->fm_extents[i].fe_flags &
+                    (FIEMAP_EXTENT_ENCODED | FIEMAP_EXTENT_DATA_INLINE)) == 0;
+    mem_free(map);
+    return is_plain;
+}
+
+/* Some file systems accept O_DIRECT and ignore it, such as ext4 with data=journal. A device cannot
+ * read a single byte, so such a read fails exactly where the flag is honoured. btrfs is the
+ * exception: it ignores the flag for that read too. */
+static bool is_read_directly(int fd, uint64_t offset, size_t length)
+{
+    struct statfs system;
+    if ((fcntl(fd, F_GETFL) & O_DIRECT) == 0)
+        return false;
+    if (fstatfs(fd, &system) == 0 && (uint32_t)system.f_type == BTRFS_SUPER_MAGIC)
+        return system.f_bsize <= DISK_BLOCK_BYTES && has_plain_extents(fd, offset, length);
+    uint8_t byte = 0;
+    ssize_t got = pread(fd, &byte, 1, (off_t)offset);
+    return got == 0 || (got < 0 && errno == EINVAL); /* 0: the file ends before the blocks */
+}
+
+void disk_read_bypass_cache(int fd, uint64_t offset, size_t length)
+{
+    /* The next call would drop what this one reads ahead. */
+    (void)posix_fadvise(fd, 0, 0, POSIX_FADV_RANDOM);
+    if (!is_read_directly(fd, offset, length))
+        disk_read_forget(fd, offset, length);
+}
 
 /* ---- one block, or the disk ---- */
 
@@ -26,7 +71,7 @@ static bool is_damage(int number)
 
 enum probe { PROBE_SKIPPED, PROBE_READ, PROBE_FAILED };
 
-/* Reads the first block of a file, past the page cache where the file system allows it. */
+/* Reads the first block of a file from the device. */
 static enum probe probe_file(int directory, const char *name)
 {
     _Alignas(DISK_BLOCK_BYTES) uint8_t block[DISK_BLOCK_BYTES];
@@ -39,6 +84,8 @@ static enum probe probe_file(int directory, const char *name)
     int fd = openat(directory, name, O_RDONLY | O_CLOEXEC | O_DIRECT);
     if (fd < 0 && errno == EINVAL)
         fd = openat(directory, name, O_RDONLY | O_CLOEXEC);
+    if (fd >= 0)
+        disk_read_bypass_cache(fd, 0, sizeof block);
     bool is_read = fd >= 0 && pread(fd, block, sizeof block, 0) >= 0;
     enum probe probe = is_read ? PROBE_READ : is_damage(errno) ? PROBE_FAILED : PROBE_SKIPPED;
     if (fd >= 0)
