@@ -8,7 +8,7 @@ static struct lane *lane_new(struct cl_core *core, uint32_t chain)
     struct lane *lane = mem_calloc(1, sizeof *lane);
     lane->chain = chain;
     lane->session = core->session;
-    lane->next_seq = 1;
+    lane->next_seq = core->seq_base + 1;
     lane->is_current = true;
     list_init(&lane->ops);
     list_init(&lane->waiting);
@@ -91,6 +91,7 @@ bool session_number(struct cl_core *core, struct op *op)
         return false;
     }
     op->seq = lane->next_seq++;
+    core->numbered++;
     list_append(&lane->ops, &op->lane_node);
     return true;
 }
@@ -143,6 +144,12 @@ void session_opened(struct cl_core *core, enum err err, const struct wire_admin_
     core->session_op = NULL;
     if (err == ERR_OK && reply != NULL && reply->value != 0) {
         core->session = reply->value;
+        /* R11: masters that were rolled back issue ids again. With an id and a number that it has
+         * used before, a new request would be answered as a duplicate and never run. */
+        if (core->session > core->highest_session)
+            core->highest_session = core->session;
+        else
+            core->seq_base = core->numbered;
         core->stats.sessions++;
     }
     LIST_FOREACH_SAFE (node, &core->ops) {

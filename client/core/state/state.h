@@ -62,6 +62,9 @@ struct cl_core {
 
     uint64_t session;        /* 0 = none */
     uint64_t session_secret; /* sent with each update: no other client can use its sessions (R63) */
+    uint64_t highest_session; /* that this client has had */
+    uint64_t numbered;        /* sequence numbers given out, in all lanes together */
+    uint64_t seq_base;        /* a new lane's numbers follow this one */
     struct op *session_op;
     struct map lanes;   /* chain -> the current lane */
     struct map uploads; /* key -> struct upload */

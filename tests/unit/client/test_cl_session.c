@@ -115,6 +115,27 @@ START_TEST(an_expired_session_is_renewed_when_only_that_copy_was_sent)
 }
 END_TEST
 
+/* Masters that were rolled back issue ids again, and the chain still has the former outcomes. */
+START_TEST(a_session_id_that_comes_again_repeats_no_number)
+{
+    struct bench *b = bench_new();
+    bench_put(b, 1, "cat");
+    struct bench_sent *sent = expect_sent(b, WIRE_PUT);
+    const struct wire_put first = sent->message.u.put;
+    answer_updated(b, sent, ERR_OK);
+    b->session = first.session - 1;
+    bench_put(b, 2, "cat");
+    for (unsigned i = 0; i < 2; i++) {
+        answer_refused(b, expect_sent(b, WIRE_PUT), ERR_SESSION_EXPIRED, NULL);
+        bench_advance(b, 100000);
+    }
+    const struct wire_put again = expect_sent(b, WIRE_PUT)->message.u.put;
+    ck_assert_uint_eq(again.session, first.session);
+    ck_assert_uint_gt(again.seq, first.seq + 1);
+    bench_free(b);
+}
+END_TEST
+
 START_TEST(an_expired_session_is_renewed_after_sure_refusals)
 {
     struct bench *b = bench_new();
@@ -195,6 +216,7 @@ int main(void)
         no_more_than_the_window_of_numbers_is_open,
         chains_are_numbered_independently,
         an_expired_session_is_renewed_when_only_that_copy_was_sent,
+        a_session_id_that_comes_again_repeats_no_number,
         an_expired_session_is_renewed_after_sure_refusals,
         an_expired_session_with_another_copy_about_is_unknown,
         other_chains_keep_a_session_that_one_chain_forgot,
