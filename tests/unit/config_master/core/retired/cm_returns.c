@@ -132,12 +132,24 @@ START_TEST(a_disk_that_starts_first_waits_for_the_other_disk_of_its_host)
 }
 END_TEST
 
+START_TEST(a_new_leader_waits_for_the_disks_of_a_host_that_is_starting)
+{
+    stop_three_hosts_in_turn();
+    start_host('b');
+    ck_assert_uint_eq(run(3 * SECOND_US), 0);
+    start_host('a');
+    ck_assert_uint_eq(run(8 * SECOND_US), 0);
+    expect_replicas(2);
+    world_release(&world);
+}
+END_TEST
+
 START_TEST(a_disk_that_never_starts_is_replaced_by_the_other_disk_of_its_host)
 {
     stop_three_hosts_in_turn();
     start_host('b');
     world_restart(&world, 1);
-    ck_assert_uint_gt(run(5 * SECOND_US), 0);
+    ck_assert_uint_gt(run(7 * SECOND_US), 0);
     world_release(&world);
 }
 END_TEST
@@ -200,6 +212,7 @@ END_TEST
 
 SUITE_MAIN("cm_returns", two_of_three_hosts_return_and_copy_nothing,
            a_disk_that_starts_first_waits_for_the_other_disk_of_its_host,
+           a_new_leader_waits_for_the_disks_of_a_host_that_is_starting,
            a_disk_that_never_starts_is_replaced_by_the_other_disk_of_its_host,
            a_full_resync_gives_way_to_a_host_that_returns,
            a_host_that_returns_need_not_wait_for_one_that_a_new_leader_guesses,
