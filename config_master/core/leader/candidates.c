@@ -258,16 +258,20 @@ uint32_t cm_candidates(struct cm_core *core, const struct plan_row *row, uint32_
                : cm_candidates_among(core, row, waits ? &wait : NULL, ret_nodes, most);
 }
 
-/* The node or this leader has just started, as after an outage. A node that has not reported yet
- * may be just behind them, with the replica. */
-static bool may_be_early(struct cm_core *core, const struct cm_live *live, uint64_t arrival_us)
+/* A node with the replica may be about to report: one of the same host if this node has just
+ * started, or any that a new leader has not heard from yet. */
+static bool may_be_early(struct cm_core *core, const struct cm_node *node, uint64_t arrival_us)
 {
-    if (core->now_us >= live->alive_since_us + arrival_us &&
-        core->now_us >= core->since_us + arrival_us)
-        return false;
-    for (uint32_t i = 0; i < core->state->node_count; i++) {
-        const struct cm_live *other = cm_live(core, core->state->nodes[i]->id);
-        if (other == NULL || !other->was_alive || !other->is_reported)
+    bool has_started = core->now_us < cm_live(core, node->id)->alive_since_us + arrival_us;
+    bool is_new_leader = core->now_us < core->since_us + arrival_us;
+    for (uint32_t i = 0; (has_started || is_new_leader) && i < core->state->node_count; i++) {
+        const struct cm_node *other = core->state->nodes[i];
+        const struct cm_live *live = cm_live(core, other->id);
+        if (live != NULL && live->was_alive && live->is_reported)
+            continue;
+        if ((is_new_leader && (live == NULL || live->was_alive || live->beat_us == 0)) ||
+            (has_started &&
+             slice_equal(cm_topology_host(core, other), cm_topology_host(core, node))))
             return true;
     }
     return false;
@@ -311,7 +315,7 @@ uint32_t cm_candidates_among(struct cm_core *core, const struct plan_row *row,
         if (only == NULL && cm_candidates_is_too_small(core, row, node->id))
             continue;
         bool is_busy = !have_room(core, row, node->id) || core->now_us < live->readmit_us ||
-                       (!is_intact && may_be_early(core, live, arrival_us));
+                       (!is_intact && may_be_early(core, node, arrival_us));
         bool is_complete = is_intact && !(is_busy && has_stalled(core, node, live, arrival_us));
         struct origin position =
             is_complete ? cm_rescue_position(core, node, row->chain) : (struct origin){0};
