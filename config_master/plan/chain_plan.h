@@ -136,7 +136,7 @@ struct plan_input {
     bool is_wanted_again;  /* has_ended, and an operator wants it to go on with who is there */
     bool is_splitting;     /* R50: this chain is the next to give half of its keys to a new one */
     bool cancel_joiner;    /* the joiner is too slow (R23), or out of space (R72) */
-    uint32_t evict;        /* a member that is to be replaced by a joiner, 0: none */
+    uint32_t evict;        /* a member that is to be replaced, or is one too many; 0: none */
     const uint32_t *order; /* wanted order of the members, head first: a permutation of them,
                               else ignored; also NULL. Taking it away while frozen unfreezes */
     uint32_t order_count;

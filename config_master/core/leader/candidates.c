@@ -144,8 +144,8 @@ static uint32_t repair_percent(const struct plan_row *row)
                                                  : CM_SPACE_REPAIR_PERCENT;
 }
 
-/* The chain already spans several hosts, and the node is on one of them. */
-static bool adds_no_host(const struct cm_core *core, const struct plan_row *row, uint32_t id)
+static uint32_t members_on_host_of(const struct cm_core *core, const struct plan_row *row,
+                                   uint32_t id)
 {
     struct slice host = cm_topology_host(core, cm_state_node(core->state, id));
     uint32_t shared = 0;
@@ -153,7 +153,26 @@ static bool adds_no_host(const struct cm_core *core, const struct plan_row *row,
         const struct cm_node *member = cm_state_node(core->state, row->members[i].node);
         shared += member != NULL && slice_equal(cm_topology_host(core, member), host) ? 1 : 0;
     }
+    return shared;
+}
+
+/* The chain already spans several hosts, and the node is on one of them. */
+static bool adds_no_host(const struct cm_core *core, const struct plan_row *row, uint32_t id)
+{
+    uint32_t shared = members_on_host_of(core, row, id);
     return shared > 0 && shared < row->members_count;
+}
+
+uint32_t cm_candidates_surplus(const struct cm_core *core, const struct plan_row *row)
+{
+    for (uint32_t i = 0; i < row->members_count; i++) {
+        uint32_t id = row->members[i].node;
+        uint32_t shared =
+            cm_state_node(core->state, id) == NULL ? 0 : members_on_host_of(core, row, id);
+        if (shared > 1 && shared < row->members_count)
+            return id;
+    }
+    return 0;
 }
 
 static bool is_on_nearly_full_disk(struct cm_core *core, const struct plan_row *row)

@@ -20,6 +20,9 @@ uint32_t cm_candidates_among(struct cm_core *core, const struct plan_row *row,
 /* Whether the chain stays under-replicated rather than fill that node's disk (R72). */
 bool cm_candidates_is_too_small(struct cm_core *core, const struct plan_row *row, uint32_t node);
 
+/* A member that the chain can lose without losing one of its several hosts (R71); 0: none. */
+uint32_t cm_candidates_surplus(const struct cm_core *core, const struct plan_row *row);
+
 /* False: a copy of the chain can surely not begin now, for its tail or everybody else has enough of
  * them. */
 bool cm_candidates_have_room(struct cm_core *core, const struct plan_row *row);

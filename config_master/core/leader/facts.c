@@ -230,5 +230,7 @@ void cm_facts_gather(struct cm_core *core, uint32_t number, struct cm_facts *fac
     input->any_replica = cm_state_setting(core->state, "any-replica", 0) != 0;
     input->write_floor = cm_write_floor_of_chain(core->state, row);
     input->replicas = (uint32_t)cm_state_setting(core->state, "replicas", core->state->replicas);
+    if (input->evict == 0 && row->members_count > input->replicas)
+        input->evict = cm_candidates_surplus(core, row);
     input->grace_is_over = grace_is_over(core, number, facts);
 }

@@ -586,6 +586,20 @@ START_TEST(a_repair_leaves_a_filling_disk_for_one_that_is_large_enough)
 }
 END_TEST
 
+START_TEST(fewer_replicas_keep_all_hosts)
+{
+    begin();
+    add_nodes("aabb", LARGE);
+    create_chains(3);
+    set("rebalance", 0);
+    set("replicas", 2);
+    run(10);
+    ck_assert_uint_eq(world_row(&world, 0)->members_count, 2);
+    expect_hosts_per_chain(2);
+    world_release(&world);
+}
+END_TEST
+
 /* A disk that is added before the cluster has settled is not part of the drain's plan. */
 START_TEST(rebalancing_follows_a_drain)
 {
@@ -644,7 +658,7 @@ START_TEST(chains_leave_a_full_disk_while_balancing_waits_for_a_node_that_is_awa
 }
 END_TEST
 
-SUITE_MAIN("cm_placement", rebalancing_follows_a_drain,
+SUITE_MAIN("cm_placement", fewer_replicas_keep_all_hosts, rebalancing_follows_a_drain,
            chains_leave_a_full_disk_while_balancing_waits_for_a_node_that_is_away,
            chains_leave_a_disk_that_fills_further_while_one_is_leaving,
            a_drain_without_space_raises_an_alarm_until_a_disk_is_added,
