@@ -490,7 +490,8 @@ static bool explain(struct cm_core *core, uint32_t number, struct wire_message *
     if (alive == 0) {
         explain_dead(core, row, message, trouble);
     } else if (silent != 0) {
-        trouble->why = cm_message_format(message, "node %u is down", silent);
+        trouble->why = cm_message_format(message, "node %u %s", silent,
+                                         cm_is_alive(core, silent) ? "has restarted" : "is down");
         trouble->next = slice_of_text("the chain fails over when that node's lease has expired");
     } else if (row->members_count < row->replicas) {
         struct cm_wait wait = cm_patience(core, number);

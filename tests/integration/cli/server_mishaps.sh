@@ -35,10 +35,11 @@ case_restore_left_over() {
 
 root_s3() { s3 admin:a-long-secret "$@"; }
 can_list() { [ "$(root_s3 data)" = 200 ]; }
-is_refused_at_once() { # PATH CURL_OPTION...
+is_answered_with() { # PATTERN PATH CURL_OPTION...
     curl -s --max-time 5 --aws-sigv4 aws:amz:us-east-1:s3 -H 'x-amz-content-sha256: UNSIGNED-PAYLOAD' \
-        -u admin:a-long-secret "127.0.0.1:8333/$1" "${@:2}" | grep 'SlowDown.*no live replica'
+        -u admin:a-long-secret "127.0.0.1:8333/$2" "${@:3}" | grep -- "$1"
 }
+is_refused_at_once() { is_answered_with 'SlowDown.*no live replica' "$@"; }
 
 # The chains of node 103 are down, and the others serve.
 only_its_keys_are_closed() {
@@ -92,6 +93,16 @@ case_chains_wait() {
     await replicated
     until_true 30 "listings work" can_list
     is "$(printf '200%.0s' $(seq 24))" "$(root_s3 'data/[1-24]' -I)"
+
+    say "a GET of a corrupt chunk names the cause"
+    { head -c 5000 /dev/urandom && printf 'the-first-chunk' && head -c 3M /dev/urandom; } >large
+    is 200 "$(root_s3 data/large -T large)"
+    stop server
+    grep -obaH the-first-chunk ./[abc]/node/store/values/* | while IFS=: read -r file offset _; do
+        printf rot | dd of="$file" bs=1 seek="$offset" conv=notrunc status=none
+    done
+    serve --replicas 1 a b c
+    must is_answered_with 'InternalError.*checksum' data/large --max-time 60
     stop server
     unset CATENA_ROOT_SECRET
 }

@@ -41,6 +41,8 @@ say "two hosts keep one master, and serve without the other host"
 at a admin set write-floor 2 >/dev/null || die "set"
 at a admin node-remove "$node" --yes >"$work/removed" 2>&1 || die "node-remove"
 grep -q "set write-floor 1" "$work/removed" || complain "the removal does not warn of the write floor"
+at a admin set write-floor 2 >"$work/set" 2>&1 || die "set"
+grep -q "set write-floor 1" "$work/set" || complain "setting the write floor does not warn"
 status_says "set write-floor 1" >/dev/null || complain "status does not warn of the write floor"
 at a admin set write-floor 1 >/dev/null || die "set"
 await a '.is_healthy and (.masters | length) == 1'

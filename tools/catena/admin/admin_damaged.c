@@ -253,8 +253,11 @@ static const char *advice_for(const struct catena_damaged *records, uint32_t fea
     if (records == NULL)
         return "store these objects again or delete them";
     if (features >= LEVEL_GIVE_UP)
-        (void)snprintf(text, size, "give the records up: catena admin give-up %" PRIu32 " --yes",
-                       records->chain);
+        (void)snprintf(
+            text, size,
+            "save what catena salvage can still read, and then give the records of each chain up "
+            "permanently: catena admin give-up %" PRIu32 " --yes",
+            records->chain);
     else
         (void)snprintf(text, size,
                        "give the records up: catena admin chain-restart-from %" PRIu32 " %" PRIu32
@@ -271,7 +274,7 @@ static enum cli_exit report(const struct cli *cli, const struct catena_damaged_l
     size_t lost = 0;
     size_t coded = 0;
     const struct catena_damaged *records = NULL;
-    char advice[160];
+    char advice[200];
     if (cli->is_json)
         write_list(list, cluster, copies);
     for (size_t i = 0; i < list->count; i++) {

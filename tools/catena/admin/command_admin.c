@@ -487,6 +487,8 @@ static enum cli_exit run_set(struct cli *cli)
     if (status == CATENA_INVALID && range != NULL)
         return cli_status_error(cli, status, range, "admin set %s %s", cli->operands[1],
                                 cli->operands[2]);
+    if (status == CATENA_OK && is_floor)
+        warn_about_floor(cli);
     return finish(cli, status, (struct named){0});
 }
 

@@ -444,8 +444,10 @@ static void respond_object(struct s3 *s3, unsigned answer, uint64_t length)
         status = read_next(s3, &s3->first, &s3->first_length);
     if (status != CATENA_OK) {            /* replaced and purged between two steps: ask again */
         http_clear_headers(s3->exchange); /* the object's: an error has its own */
-        if (!s3_fail_if_fragments_lack(s3, status))
-            s3_fail(s3, status == CATENA_NO_KEY ? S3_SlowDown : s3_error_of_status(status), NULL);
+        if (status == CATENA_NO_KEY)
+            s3_fail(s3, S3_SlowDown, NULL);
+        else if (!s3_fail_if_fragments_lack(s3, status))
+            s3_fail_status(s3, status);
         return;
     }
     s3_add_common_headers(s3);

@@ -67,6 +67,19 @@ START_TEST(the_obituary_of_such_a_node_counts)
 }
 END_TEST
 
+START_TEST(a_member_that_has_restarted_is_not_called_down)
+{
+    start(3);
+    world_kill(&world, 3);
+    world_node(&world, 3)->boot = world_uuid(99); /* so its former lease has to expire */
+    world_restart(&world, 3);
+    world_run(&world, 20000);
+    ck_assert_uint_gt(status()->troubles_count, 0);
+    expect(text_of(status()->troubles[0].why), "node 3 has restarted");
+    world_release(&world);
+}
+END_TEST
+
 START_TEST(a_removed_node_takes_its_alarms_along)
 {
     start(3);
@@ -352,7 +365,8 @@ END_TEST
 
 SUITE_MAIN("cm_health", a_notice_that_does_not_fit_is_not_cut_within_a_sentence,
            a_split_ends_after_a_node_registered_again_with_a_lower_incarnation,
-           the_obituary_of_such_a_node_counts, a_removed_node_takes_its_alarms_along,
+           the_obituary_of_such_a_node_counts, a_member_that_has_restarted_is_not_called_down,
+           a_removed_node_takes_its_alarms_along,
            a_new_master_waits_for_no_node_that_was_removed_after_it_left_the_chain,
            an_empty_directory_is_a_notice_for_a_day_and_no_alarm,
            the_only_replica_restarts_its_chains_when_its_disk_is_mounted_again,
