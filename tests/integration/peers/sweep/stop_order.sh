@@ -85,14 +85,16 @@ stop_in_turn() {
     done
 }
 
-has_started_more() { [ "$(grep -c "event=process_started.*node" "$work/$1.log")" -gt "$2" ]; }
+count_logged() { grep -c -- "$2" "$work/$1.log"; }
+has_logged_more() { [ "$(count_logged "$1" "$2")" -gt "$3" ]; } # HOST PATTERN COUNT
 
 # A host is back once it has started a node's process.
 bring_back() {
     local starts
-    starts=$(grep -c "event=process_started.*node" "$work/$1.log")
+    starts=$(count_logged "$1" "event=process_started.*node")
+    registered=$(count_logged "$1" "process=node.*event=ready")
     boot "$1"
-    until_true 60 "$1 starts a node" has_started_more "$1" "$starts"
+    until_true 60 "$1 starts a node" has_logged_more "$1" "event=process_started.*node" "$starts"
     back_us=${EPOCHREALTIME/./}
 }
 
@@ -114,7 +116,7 @@ serves_at_once() {
     serves "$@"
 }
 
-# Only a chain that was down to one replica while the hosts stopped has been copied. The new replica's key log begins
+# Only a chain that was down to one replica while the hosts were away has been copied. The new replica's key log begins
 # with that copy (R65), so it may have to compare its records with those of a host that left earlier.
 copied_nothing() {
     local chain reason
@@ -126,7 +128,7 @@ copied_nothing() {
 
 # judge_return HOST_LETTERS
 judge_return() {
-    local i returning running absent words=serves ms=''
+    local i returning running absent registered words=serves ms=''
     read -ra returning <<<"$(letters "$1")"
     absent=$(tr -d "$1${staying[*]}" <<<"$order")
     running=("${returning[@]}" "${staying[@]}")
@@ -138,6 +140,12 @@ judge_return() {
         # The third host finds a cluster that has gone on without it.
         [ "$i" != 1 ] || [ "${#1}" != 3 ] || serves_at_once "${returning[i]}"
     done
+    # Of five hosts, two are a quorum, and chains that are down to one replica cannot know that others will follow.
+    if [ "${#hosts[@]}" = 5 ] && [ "${#1}" != 1 ]; then
+        until_true 60 "both nodes register" has_logged_more "${returning[-1]}" "process=node.*event=ready" $((registered + 1))
+        take_full_resyncs
+        cat "$work/full" >>"$work/copied"
+    fi
     if [ "${#running[@]}" = 1 ]; then
         names_cause "$1" "quorum|no leader" "\b${absent:0:1}:7000" "\b${absent:1:1}:7000"
         words="names the hosts to start"
