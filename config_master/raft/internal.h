@@ -3,6 +3,7 @@
 #define CATENA_CONFIG_MASTER_RAFT_INTERNAL_H
 
 #include "base/contract.h"
+#include "base/generic/array.h"
 #include "base/prng.h"
 #include "config_master/raft/raft.h"
 
@@ -36,7 +37,7 @@ struct raft_log {
     uint64_t base_term;
     struct raft_entry *entries;
     uint64_t count;
-    uint64_t capacity;
+    uint32_t capacity;
 };
 
 struct raft_snapshot {

@@ -44,10 +44,7 @@ const struct raft_entry *raft_log_at(const struct raft_log *log, uint64_t index)
 void raft_log_push(struct raft_log *log, uint64_t term, enum raft_entry_kind kind, struct buf *data)
 {
     PRE(term >= raft_log_last_term(log));
-    if (log->count == log->capacity) {
-        log->capacity = log->capacity == 0 ? 64 : log->capacity * 2;
-        log->entries = mem_realloc(log->entries, log->capacity * sizeof *log->entries);
-    }
+    log->entries = array_grow(log->entries, log->count, &log->capacity, sizeof *log->entries);
     log->entries[log->count++] =
         (struct raft_entry){.term = term, .kind = kind, .data = buf_ref(data)};
 }

@@ -33,10 +33,8 @@ struct raft_effect *raft_emit(struct raft *raft, enum raft_effect_kind kind)
 {
     struct raft_effects *effects = raft->effects;
     PRE(effects != NULL);
-    if (effects->count == effects->capacity) {
-        effects->capacity = effects->capacity == 0 ? 16 : effects->capacity * 2;
-        effects->items = mem_realloc(effects->items, effects->capacity * sizeof *effects->items);
-    }
+    effects->items =
+        array_grow(effects->items, effects->count, &effects->capacity, sizeof *effects->items);
     struct raft_effect *effect = &effects->items[effects->count++];
     *effect = (struct raft_effect){.kind = kind};
     return effect;
@@ -87,11 +85,8 @@ void raft_send_when_stored(struct raft *raft, uint64_t token, uint32_t to,
         raft_send(raft, to, message);
         return;
     }
-    if (raft->deferred_count == raft->deferred_capacity) {
-        raft->deferred_capacity = raft->deferred_capacity == 0 ? 16 : raft->deferred_capacity * 2;
-        raft->deferred =
-            mem_realloc(raft->deferred, raft->deferred_capacity * sizeof *raft->deferred);
-    }
+    raft->deferred = array_grow(raft->deferred, raft->deferred_count, &raft->deferred_capacity,
+                                sizeof *raft->deferred);
     raft->deferred[raft->deferred_count++] =
         (struct raft_deferred){.token = token, .to = to, .message = *message};
 }

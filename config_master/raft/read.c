@@ -17,10 +17,8 @@ void raft_read_begin(struct raft *raft, uint64_t id)
         emit_ready(raft, id, ERR_NOT_LEADER, 0);
         return;
     }
-    if (raft->reads_count == raft->reads_capacity) {
-        raft->reads_capacity = raft->reads_capacity == 0 ? 64 : raft->reads_capacity * 2;
-        raft->reads = mem_realloc(raft->reads, raft->reads_capacity * sizeof *raft->reads);
-    }
+    raft->reads =
+        array_grow(raft->reads, raft->reads_count, &raft->reads_capacity, sizeof *raft->reads);
     bool knows_commit = raft->commit >= raft->term_start_index;
     raft->reads[raft->reads_count++] = (struct raft_read){
         .id = id,

@@ -189,12 +189,8 @@ void raft_leader_propose(struct raft *raft, uint64_t id, enum raft_entry_kind ki
                          struct buf *data)
 {
     uint64_t index = raft_leader_append(raft, kind, data);
-    if (raft->proposals_count == raft->proposals_capacity) {
-        raft->proposals_capacity =
-            raft->proposals_capacity == 0 ? 64 : raft->proposals_capacity * 2;
-        raft->proposals =
-            mem_realloc(raft->proposals, raft->proposals_capacity * sizeof *raft->proposals);
-    }
+    raft->proposals = array_grow(raft->proposals, raft->proposals_count, &raft->proposals_capacity,
+                                 sizeof *raft->proposals);
     raft->proposals[raft->proposals_count++] = (struct raft_proposal){.id = id, .index = index};
 }
 

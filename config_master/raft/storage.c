@@ -339,10 +339,8 @@ void raft_storage_flush(struct raft *raft)
     write_commit(raft);
     if (raft->batch == NULL)
         return;
-    if (raft->writes_count == raft->writes_capacity) {
-        raft->writes_capacity = raft->writes_capacity == 0 ? 16 : raft->writes_capacity * 2;
-        raft->writes = mem_realloc(raft->writes, raft->writes_capacity * sizeof *raft->writes);
-    }
+    raft->writes =
+        array_grow(raft->writes, raft->writes_count, &raft->writes_capacity, sizeof *raft->writes);
     raft->writes[raft->writes_count++] = (struct raft_write){
         .token = raft->next_token,
         .last_index = raft_log_last_index(&raft->log),
