@@ -20,15 +20,6 @@ void master_halt(struct master *master, enum err err, const char *text)
                 text == NULL || text[0] == '\0' ? err_text(err) : text);
 }
 
-static bool configuration_has(const struct raft_configuration *configuration, uint32_t id)
-{
-    for (uint32_t i = 0; i < configuration->count; i++) {
-        if (configuration->servers[i].id == id)
-            return true;
-    }
-    return false;
-}
-
 /* Masters move: another subnet, another container. The cluster remembers where they were; where
  * they are, those know who start them again with a new --masters. Either may be out of date, so
  * both are tried in turns until one answers. */
@@ -41,17 +32,9 @@ static uint32_t listed_at(const struct master *master, uint32_t id)
     return at;
 }
 
-static struct raft_server *find(struct raft_configuration *places, uint32_t id)
-{
-    for (uint32_t i = 0; i < places->count; i++)
-        if (places->servers[i].id == id)
-            return &places->servers[i];
-    return NULL;
-}
-
 static void forget(struct raft_configuration *places, uint32_t id)
 {
-    struct raft_server *place = find(places, id);
+    struct raft_server *place = raft_configuration_find(places, id);
     if (place != NULL)
         *place = places->servers[--places->count];
 }
@@ -65,7 +48,7 @@ static void note(struct raft_configuration *places, const struct raft_server *pl
 
 static const char *place_of(struct master *master, const struct raft_server *server)
 {
-    const struct raft_server *said = find(&master->told, server->id);
+    const struct raft_server *said = raft_configuration_find(&master->told, server->id);
     if (said != NULL)
         return said->address;
     const struct raft_configuration *listed = &master->settings->founders;
@@ -79,7 +62,7 @@ static const char *place_of(struct master *master, const struct raft_server *ser
  * while it is reached elsewhere. */
 void master_says(struct master *master, uint32_t id, struct slice address)
 {
-    const struct raft_server *server = find(&master->linked, id);
+    const struct raft_server *server = raft_configuration_find(&master->linked, id);
     struct raft_server said = {.id = id};
     if (address.length == 0 || address.length > BOUND_ADDRESS_BYTES || server == NULL)
         return;
@@ -87,7 +70,7 @@ void master_says(struct master *master, uint32_t id, struct slice address)
     forget(&master->told_next, id);
     if (strcmp(said.address, place_of(master, server)) == 0)
         return;
-    if (links_is_up(master->links, id) && find(&master->reached, id) != NULL) {
+    if (links_is_up(master->links, id) && raft_configuration_find(&master->reached, id) != NULL) {
         note(&master->told_next, &said);
         return;
     }
@@ -98,10 +81,10 @@ void master_says(struct master *master, uint32_t id, struct slice address)
 void master_look_elsewhere(struct master *master, uint32_t id)
 {
     uint32_t at = listed_at(master, id);
-    const struct raft_server *server = find(&master->linked, id);
-    const struct raft_server *next = find(&master->told_next, id);
+    const struct raft_server *server = raft_configuration_find(&master->linked, id);
+    const struct raft_server *next = raft_configuration_find(&master->told_next, id);
     forget(&master->reached, id);
-    if (server != NULL && (next != NULL || find(&master->told, id) != NULL)) {
+    if (server != NULL && (next != NULL || raft_configuration_find(&master->told, id) != NULL)) {
         forget(&master->told, id); /* it is not there, or cannot be reached from here */
         if (next != NULL)
             note(&master->told, next);
@@ -120,7 +103,7 @@ void master_look_elsewhere(struct master *master, uint32_t id)
 
 void master_found(struct master *master, uint32_t id)
 {
-    const struct raft_server *server = find(&master->linked, id);
+    const struct raft_server *server = raft_configuration_find(&master->linked, id);
     struct raft_server reached = {.id = id};
     if (server == NULL)
         return;
@@ -134,7 +117,7 @@ static void connect_masters(struct master *master, const struct raft_configurati
 {
     for (uint32_t i = 0; i < master->linked.count; i++) {
         uint32_t id = master->linked.servers[i].id;
-        if (id != master->settings->own.id && !configuration_has(wanted, id))
+        if (id != master->settings->own.id && raft_configuration_find(wanted, id) == NULL)
             links_remove(master->links, id);
     }
     for (uint32_t i = 0; i < wanted->count; i++) {

@@ -256,9 +256,7 @@ static bool split_without(struct master_settings *s, struct text *text)
 
 static bool check_founding(const struct master_settings *s, struct text *text)
 {
-    bool has_self = false;
-    for (uint32_t i = 0; i < s->founders.count; i++)
-        has_self = has_self || s->founders.servers[i].id == s->own.id;
+    bool has_self = raft_configuration_find(&s->founders, s->own.id) != NULL;
     const char *why = NULL;
     bool restores = s->restore[0] != '\0' || s->rebuild;
     if (s->rebuild && (s->bootstrap || s->join || s->restore[0] != '\0'))

@@ -293,10 +293,8 @@ static const char *address_of(const struct master_settings *settings, const char
 {
     if (settings->own.advertise[0] != '\0')
         return settings->own.advertise;
-    for (uint32_t i = 0; address_is_any(bound) && i < settings->founders.count; i++)
-        if (settings->founders.servers[i].id == settings->own.id)
-            return settings->founders.servers[i].address;
-    return bound;
+    const struct raft_server *self = raft_configuration_find(&settings->founders, settings->own.id);
+    return self != NULL && address_is_any(bound) ? self->address : bound;
 }
 
 /* A restored master is alone at first: the others are added as to any cluster. */
@@ -425,13 +423,9 @@ static enum err start_server(struct process *process)
 static const char *own_address(const struct master_settings *settings)
 {
     const char *address = address_of(settings, settings->own.listen);
-    if (settings->own.advertise[0] != '\0')
-        return address;
-    for (uint32_t i = 0; i < settings->founders.count; i++)
-        if (settings->founders.servers[i].id == settings->own.id &&
-            strcmp(settings->founders.servers[i].address, address) == 0)
-            return address;
-    return "";
+    const struct raft_server *self = raft_configuration_find(&settings->founders, settings->own.id);
+    bool is_listed = self != NULL && strcmp(self->address, address) == 0;
+    return settings->own.advertise[0] != '\0' || is_listed ? address : "";
 }
 
 static enum err start_network(struct process *process)

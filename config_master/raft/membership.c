@@ -6,17 +6,18 @@
 #include "base/planted.h"
 #include "config_master/raft/internal.h"
 
-static bool raft_configuration_has(const struct raft_configuration *configuration, uint32_t id)
+struct raft_server *raft_configuration_find(const struct raft_configuration *configuration,
+                                            uint32_t id)
 {
     for (uint32_t i = 0; i < configuration->count; i++)
         if (configuration->servers[i].id == id)
-            return true;
-    return false;
+            return (struct raft_server *)&configuration->servers[i];
+    return NULL;
 }
 
 bool raft_is_member(const struct raft *raft, uint32_t id)
 {
-    return raft_configuration_has(&raft->configuration, id);
+    return raft_configuration_find(&raft->configuration, id) != NULL;
 }
 
 uint32_t raft_quorum_size(const struct raft *raft)
@@ -49,12 +50,14 @@ void raft_membership_at(const struct raft *raft, uint64_t index,
     (void)find_configuration(raft, index, ret_configuration);
 }
 
-static bool same(const struct raft_configuration *a, const struct raft_configuration *b)
+bool raft_configuration_equal(const struct raft_configuration *a,
+                              const struct raft_configuration *b)
 {
-    uint8_t a_bytes[RAFT_CONFIGURATION_BYTES_MAX];
-    uint8_t b_bytes[RAFT_CONFIGURATION_BYTES_MAX];
-    return slice_equal(slice_of(a_bytes, raft_configuration_encode(a, a_bytes)),
-                       slice_of(b_bytes, raft_configuration_encode(b, b_bytes)));
+    bool is_equal = a->count == b->count;
+    for (uint32_t i = 0; i < a->count && is_equal; i++)
+        is_equal = a->servers[i].id == b->servers[i].id &&
+                   strcmp(a->servers[i].address, b->servers[i].address) == 0;
+    return is_equal;
 }
 
 /* The leader's peers become the members of the configuration and the joiner, if any. */
@@ -89,7 +92,7 @@ void raft_membership_update(struct raft *raft)
     struct raft_configuration configuration;
     raft->configuration_index =
         find_configuration(raft, raft_log_last_index(&raft->log), &configuration);
-    if (same(&configuration, &raft->configuration))
+    if (raft_configuration_equal(&configuration, &raft->configuration))
         return;
     raft->configuration = configuration;
     if (raft->role == RAFT_LEADER)
@@ -110,12 +113,12 @@ static bool find_difference(const struct raft_configuration *before,
     uint32_t added = 0;
     uint32_t removed = 0;
     for (uint32_t i = 0; i < after->count; i++)
-        if (!raft_configuration_has(before, after->servers[i].id)) {
+        if (raft_configuration_find(before, after->servers[i].id) == NULL) {
             *ret_server = after->servers[i];
             added++;
         }
     for (uint32_t i = 0; i < before->count; i++)
-        if (!raft_configuration_has(after, before->servers[i].id)) {
+        if (raft_configuration_find(after, before->servers[i].id) == NULL) {
             *ret_server = before->servers[i];
             removed++;
         }

@@ -35,6 +35,12 @@ struct raft_configuration {
     uint32_t count;
 };
 
+/* NULL: it has no such server. The result is as writable as the configuration. */
+struct raft_server *raft_configuration_find(const struct raft_configuration *configuration,
+                                            uint32_t id);
+bool raft_configuration_equal(const struct raft_configuration *a,
+                              const struct raft_configuration *b);
+
 /* Rolled-back servers use a term a second time, so that index and term no longer identify an entry
  * (R153). The state machine can tell such histories apart. Both functions are called within a step,
  * change nothing, and may be NULL. */

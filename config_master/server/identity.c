@@ -273,14 +273,9 @@ void server_identity_forgotten(struct server *server, uint64_t number, enum err 
         return;
     }
     struct raft_configuration next = *raft_configuration(server->raft);
-    enum err problem = ERR_OK;
-    for (uint32_t i = 0; i < next.count; i++)
-        if (next.servers[i].id == change.server.id)
-            problem = ERR_EXISTS;
-    if (next.count == BOUND_MASTERS)
-        problem = ERR_TOO_LARGE;
-    if (problem != ERR_OK) {
-        answer_change(server, change.id, problem);
+    bool is_full = next.count == BOUND_MASTERS;
+    if (is_full || raft_configuration_find(&next, change.server.id) != NULL) {
+        answer_change(server, change.id, is_full ? ERR_TOO_LARGE : ERR_EXISTS);
         return;
     }
     next.servers[next.count++] = change.server;

@@ -331,22 +331,13 @@ void server_change_masters(struct server *server, uint64_t id, uint32_t target, 
 void server_found_at(struct server *server, uint32_t master, const char *address)
 {
     struct raft_configuration *found = &server->found;
-    uint32_t at = 0;
-    while (at < found->count && found->servers[at].id != master)
-        at++;
-    if (at == BOUND_MASTERS || strlen(address) > BOUND_ADDRESS_BYTES)
+    struct raft_server *place = raft_configuration_find(found, master);
+    if ((place == NULL && found->count == BOUND_MASTERS) || strlen(address) > BOUND_ADDRESS_BYTES)
         return;
-    if (at == found->count)
-        found->count++;
-    found->servers[at] = (struct raft_server){.id = master};
-    memcpy(found->servers[at].address, address, strlen(address));
-}
-
-static void take_found(const struct server *server, struct raft_server *member)
-{
-    for (uint32_t i = 0; i < server->found.count; i++)
-        if (server->found.servers[i].id == member->id)
-            *member = server->found.servers[i];
+    if (place == NULL)
+        place = &found->servers[found->count++];
+    *place = (struct raft_server){.id = master};
+    memcpy(place->address, address, strlen(address));
 }
 
 static uint32_t server_masters_fill(const struct server *server,
@@ -355,8 +346,10 @@ static uint32_t server_masters_fill(const struct server *server,
 {
     *addresses = *raft_configuration(server->raft);
     for (uint32_t i = 0; i < addresses->count; i++) {
-        take_found(server, &addresses->servers[i]);
         uint32_t id = addresses->servers[i].id;
+        const struct raft_server *found = raft_configuration_find(&server->found, id);
+        if (found != NULL)
+            addresses->servers[i] = *found;
         const struct server_peer *peer = NULL;
         for (uint32_t j = 0; j < SERVER_PEERS_MAX; j++)
             if (server->peers[j].id == id)
@@ -396,17 +389,6 @@ static uint32_t server_masters_fill(const struct server *server,
     return addresses->count;
 }
 
-static bool same_servers(const struct raft_configuration *a, const struct raft_configuration *b)
-{
-    if (a->count != b->count)
-        return false;
-    for (uint32_t i = 0; i < a->count; i++)
-        if (a->servers[i].id != b->servers[i].id ||
-            strcmp(a->servers[i].address, b->servers[i].address) != 0)
-            return false;
-    return true;
-}
-
 /* The members, and the joiner while there is one. */
 static void update_connect(struct server *server)
 {
@@ -414,7 +396,7 @@ static void update_connect(struct server *server)
     const struct raft_server *joiner = raft_joiner(server->raft);
     if (joiner != NULL && connect.count < BOUND_MASTERS)
         connect.servers[connect.count++] = *joiner;
-    if (same_servers(&connect, &server->connect))
+    if (raft_configuration_equal(&connect, &server->connect))
         return;
     server->connect = connect;
     server_emit(server, SERVER_EFFECT_CONFIGURATION)->configuration = connect;
