@@ -3,6 +3,7 @@
 #include "base/buf.h"
 #include "base/contract.h"
 #include "base/daemon/log.h"
+#include "base/generic/owning_map.h"
 #include "base/snapshot_name.h"
 #include "config_master/core/state/trust.h"
 #include "config_master/io/master.h"
@@ -215,6 +216,6 @@ void master_inbound_release(struct master *master)
     while ((grants = map_next(&master->grants, &cursor, NULL)) != NULL)
         buf_unref(grants);
     map_release(&master->grants);
-    plain_release(master);
+    map_free_values(&master->plain);
     seen_table_release(&master->seen);
 }

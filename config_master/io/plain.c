@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-#include "base/generic/owning_map.h"
+#include "base/buf.h"
 #include "base/text.h"
 #include "base/tls/certificate.h"
 #include "base/tls/plain.h"
@@ -69,9 +69,4 @@ bool plain_answer(struct master *master, const struct transport_event *event)
     (void)transport_send(master->transport, event->conn, &reply);
     text_release(&lines);
     return true;
-}
-
-void plain_release(struct master *master)
-{
-    map_free_values(&master->plain);
 }

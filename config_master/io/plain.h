@@ -10,6 +10,5 @@
 void plain_note(struct master *master, const struct transport_event *event);
 /* True: the message asked for them, and was answered. */
 bool plain_answer(struct master *master, const struct transport_event *event);
-void plain_release(struct master *master);
 
 #endif

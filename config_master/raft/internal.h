@@ -267,7 +267,6 @@ bool raft_accept_leader(struct raft *raft, uint64_t term, uint32_t sender);
 void raft_leader_begin(struct raft *raft);
 void raft_leader_end(struct raft *raft);
 void raft_leader_tick(struct raft *raft);
-void raft_leader_stored(struct raft *raft);
 uint64_t raft_leader_deadline_us(const struct raft *raft);
 /* The same for an entry whose outcome is told under id. */
 void raft_leader_propose(struct raft *raft, uint64_t id, enum raft_entry_kind kind,

@@ -124,17 +124,6 @@ void raft_refuse(struct raft *raft, const struct wire_message *message, const ch
     RAFT_TRACE(raft, "refused %s: %s", wire_type_name(message->type), why);
 }
 
-static enum err load(struct raft *raft, const struct kv *kv)
-{
-    enum err err = raft_storage_load(raft, kv);
-    if (err != ERR_OK)
-        return err;
-    raft->commit = raft->snapshot.index;
-    raft->applied = raft->snapshot.index;
-    raft_membership_update(raft);
-    return ERR_OK;
-}
-
 enum err raft_new(const struct raft_options *options, uint64_t seed, uint64_t now_us,
                   const struct kv *kv, struct raft **ret_raft)
 {
@@ -154,11 +143,14 @@ enum err raft_new(const struct raft_options *options, uint64_t seed, uint64_t no
     raft->next_token = 1;
     raft->now_us = now_us;
     raft->no_vote_until_us = now_us + raft->hold_us; /* R31 */
-    enum err err = load(raft, kv);
+    enum err err = raft_storage_load(raft, kv);
     if (err != ERR_OK) {
         raft_free(raft);
         return err;
     }
+    raft->commit = raft->snapshot.index;
+    raft->applied = raft->snapshot.index;
+    raft_membership_update(raft);
     raft_election_reset_deadline(raft);
     RAFT_TRACE(raft, "term %llu: started with log (%llu, %llu], snapshot %llu, %u servers",
                (unsigned long long)raft->term, (unsigned long long)raft->log.base_index,
@@ -272,7 +264,7 @@ static void stored(struct raft *raft, uint64_t token)
     if (raft->role == RAFT_CANDIDATE)
         raft_election_stored(raft);
     else if (raft->role == RAFT_LEADER)
-        raft_leader_stored(raft);
+        raft_leader_advance_commit(raft);
 }
 
 static void propose(struct raft *raft, uint64_t id, struct buf *data)

@@ -25,26 +25,19 @@ void raft_peer_init(struct raft *raft, struct raft_peer *peer, uint32_t id, bool
     };
 }
 
-static int compare_descending(uint64_t a, uint64_t b)
-{
-    return a > b ? -1 : (a < b ? 1 : 0);
-}
-
 static uint64_t measure_of(const struct raft *raft, uint32_t id, enum raft_measure measure)
 {
     if (id == raft->options.id)
         return measure == RAFT_MEASURE_MATCH   ? raft->durable_index
                : measure == RAFT_MEASURE_ROUND ? raft->round
                                                : raft->now_us;
-    for (uint32_t i = 0; i < raft->peers_count; i++) {
-        const struct raft_peer *peer = &raft->peers[i];
-        if (peer->id == id)
-            return measure == RAFT_MEASURE_MATCH   ? peer->match
-                   : measure == RAFT_MEASURE_ROUND ? peer->acked_round
-                   : measure == RAFT_MEASURE_SENT  ? peer->acked_sent_us
-                                                   : peer->answered_us;
-    }
-    return 0;
+    const struct raft_peer *peer = raft_peer_find(raft, id);
+    if (peer == NULL)
+        return 0;
+    return measure == RAFT_MEASURE_MATCH   ? peer->match
+           : measure == RAFT_MEASURE_ROUND ? peer->acked_round
+           : measure == RAFT_MEASURE_SENT  ? peer->acked_sent_us
+                                           : peer->answered_us;
 }
 
 uint64_t raft_quorum(const struct raft *raft, enum raft_measure measure)
@@ -54,7 +47,7 @@ uint64_t raft_quorum(const struct raft *raft, enum raft_measure measure)
     for (uint32_t i = 0; i < count; i++) {
         uint64_t value = measure_of(raft, raft->configuration.servers[i].id, measure);
         uint32_t at = i;
-        for (; at > 0 && compare_descending(value, values[at - 1]) < 0; at--)
+        for (; at > 0 && value > values[at - 1]; at--)
             values[at] = values[at - 1];
         values[at] = value;
     }
@@ -180,7 +173,7 @@ static uint64_t raft_leader_append(struct raft *raft, enum raft_entry_kind kind,
     uint64_t index = raft_log_last_index(&raft->log);
     raft_storage_write_entry(raft, index);
     /* In parallel with our own write (dissertation 10.2.1): we count ourselves in only when it is
-     * durable (raft_leader_stored). */
+     * durable (the event STORED). */
     raft_broadcast(raft, false);
     return index;
 }
@@ -298,11 +291,6 @@ uint64_t raft_leader_deadline_us(const struct raft *raft)
     if (raft->transfer.active && raft->transfer.deadline_us < deadline_us)
         deadline_us = raft->transfer.deadline_us;
     return deadline_us; /* contact and catch-up are looked at with each heartbeat */
-}
-
-void raft_leader_stored(struct raft *raft)
-{
-    raft_leader_advance_commit(raft);
 }
 
 /* An entry of an older term is never committed by counting who has it (section 5.4.2, figure 8).

@@ -24,11 +24,6 @@ static const char HARD_KEY[] = "hard";
 static const char COMMIT_KEY[] = "commit";
 static const char SNAPSHOT_KEY[] = "snapshot";
 
-static void log_key(uint64_t index, uint8_t key[8])
-{
-    bytes_put_u64(key, index);
-}
-
 size_t raft_configuration_encode(const struct raft_configuration *configuration, uint8_t *out)
 {
     PRE(configuration->count <= BOUND_MASTERS);
@@ -92,7 +87,7 @@ static void put_entry(struct kv_batch *batch, uint64_t index, uint64_t term,
 {
     uint8_t key[8];
     uint8_t head[ENTRY_HEAD_BYTES];
-    log_key(index, key);
+    bytes_put_u64(key, index);
     bytes_put_u64(head, term);
     head[8] = (uint8_t)kind;
     kv_batch_put(batch, RAFT_FAMILY_LOG, slice_of(key, sizeof key), slice_of(head, sizeof head),
@@ -303,8 +298,8 @@ void raft_storage_delete_entries(struct raft *raft, uint64_t from, uint64_t to)
 {
     uint8_t from_key[8];
     uint8_t to_key[8];
-    log_key(from, from_key);
-    log_key(to, to_key);
+    bytes_put_u64(from_key, from);
+    bytes_put_u64(to_key, to);
     kv_batch_delete_range(batch(raft), RAFT_FAMILY_LOG, slice_of(from_key, sizeof from_key),
                           slice_of(to_key, sizeof to_key));
 }

@@ -180,7 +180,6 @@ struct server_peer *server_peer_of_conn(struct server *server, uint64_t conn);
 
 /* masters.c */
 void server_master_connected(struct server *server, uint64_t conn, const struct wire_hello *hello);
-bool server_master_disconnected(struct server *server, uint64_t conn);
 /* hello NULL: the link is down. */
 void server_master_link(struct server *server, uint32_t master, const struct wire_hello *hello);
 bool server_is_raft_message(const struct wire_message *message);

@@ -147,16 +147,6 @@ void server_master_connected(struct server *server, uint64_t conn, const struct 
     peer->conn_levels = levels_of(hello);
 }
 
-/* True if it was a master's. */
-bool server_master_disconnected(struct server *server, uint64_t conn)
-{
-    struct server_peer *peer = server_peer_of_conn(server, conn);
-    if (peer == NULL)
-        return false;
-    peer->conn = 0;
-    return true;
-}
-
 void server_master_link(struct server *server, uint32_t master, const struct wire_hello *hello)
 {
     struct server_peer *peer =

@@ -51,8 +51,7 @@ void server_free(struct server *server)
         return;
     PRE(server->queue_count == 0);
     raft_free(server->raft);
-    if (server->core != NULL)
-        cm_core_free(server->core);
+    cm_core_free(server->core);
     raft_effects_release(&server->raft_effects);
     cm_effects_release(&server->cm_effects);
     mem_free(server->queue);
@@ -123,8 +122,11 @@ static void connected(struct server *server, const struct server_event *event)
 
 static void disconnected(struct server *server, const struct server_event *event)
 {
-    if (server_master_disconnected(server, event->conn))
+    struct server_peer *peer = server_peer_of_conn(server, event->conn);
+    if (peer != NULL) {
+        peer->conn = 0;
         return;
+    }
     struct cm_event cm_event = {.kind = CM_EVENT_DISCONNECTED, .conn = event->conn};
     server_step_cm(server, &cm_event);
 }

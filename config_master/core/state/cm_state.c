@@ -26,15 +26,6 @@ void cm_key_release(struct cm_key *key)
     mem_free(key->record);
 }
 
-static void cm_state_release_keys(struct cm_state *state)
-{
-    for (uint32_t i = 0; i < state->key_count; i++)
-        cm_key_release(&state->keys[i]);
-    mem_free(state->keys);
-    state->keys = NULL;
-    state->key_count = 0;
-}
-
 void cm_state_free(struct cm_state *state)
 {
     if (state == NULL)
@@ -50,7 +41,9 @@ void cm_state_free(struct cm_state *state)
     mem_free(state->groups.items);
     mem_free(state->deletions.items);
     cm_state_clear_retired_copies(state);
-    cm_state_release_keys(state);
+    for (uint32_t i = 0; i < state->key_count; i++)
+        cm_key_release(&state->keys[i]);
+    mem_free(state->keys);
     cm_change_log_reset(&state->key_log, 0);
     cm_change_log_reset(&state->bucket_log, 0);
     mem_free(state->chains);
