@@ -47,6 +47,9 @@ void pl_quota(const struct pl_topology *topology, uint32_t chains, const uint32_
 void pl_quota_limit(const struct pl_topology *topology, uint32_t chains, const uint32_t *current,
                     const uint32_t *limits, uint32_t *quota);
 
+/* Whether a row of node ids has no vacancy. */
+bool pl_row_is_full(const uint32_t *row, uint32_t replicas);
+
 /* Exchanges members within rows (rows of `replicas` node indices) until, for each node, any two
  * roles differ by at most one. Changes few rows. */
 void pl_roles_balance(uint32_t *rows, uint32_t chains, uint32_t replicas, uint32_t nodes_count);

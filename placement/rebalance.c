@@ -31,7 +31,7 @@ struct work {
     struct pl_step beyond; /* takes the steps that the caller has no room for */
 };
 
-static bool row_is_full(const uint32_t *row, uint32_t replicas)
+bool pl_row_is_full(const uint32_t *row, uint32_t replicas)
 {
     for (uint32_t i = 0; i < replicas; i++) {
         if (row[i] == 0)
@@ -65,7 +65,7 @@ static void work_init(struct work *w, const struct pl_node *nodes, uint32_t coun
     }
     for (uint32_t c = 0; c < chains; c++) {
         const uint32_t *row = members + (size_t)c * replicas;
-        if (!row_is_full(row, replicas))
+        if (!pl_row_is_full(row, replicas))
             continue;
         for (uint32_t i = 0; i < replicas; i++) {
             void *known = map_get(&index, row[i]);

@@ -36,15 +36,6 @@ static uint32_t index_of(struct reorder *r, struct map *index, uint32_t id)
     return (uint32_t)known - 1;
 }
 
-static bool is_full(const uint32_t *row, uint32_t replicas)
-{
-    for (uint32_t i = 0; i < replicas; i++) {
-        if (row[i] == 0)
-            return false;
-    }
-    return true;
-}
-
 static void count_roles(struct reorder *r)
 {
     memset(r->heads, 0, r->nodes_count * sizeof(uint32_t));
@@ -70,7 +61,7 @@ static void reorder_init(struct reorder *r, uint32_t chains, const uint32_t *mem
     r->tails = pl_alloc(slots, sizeof(uint32_t));
     for (uint32_t c = 0; c < chains; c++) {
         const uint32_t *row = members + (size_t)c * r->replicas;
-        if (!is_full(row, r->replicas))
+        if (!pl_row_is_full(row, r->replicas))
             continue;
         for (uint32_t i = 0; i < r->replicas; i++) {
             uint32_t node = index_of(r, &index, row[i]);

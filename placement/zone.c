@@ -11,8 +11,8 @@ void *pl_alloc(size_t count, size_t size)
     return mem_calloc(count > 0 ? count : 1, size);
 }
 
-/* Length of the first `levels` components of a path, without the separator that follows. */
-static size_t prefix_length(struct slice zone, uint32_t levels)
+/* Without the separator that follows. */
+struct slice pl_zone_prefix(struct slice zone, uint32_t levels)
 {
     size_t length = 0;
     while (length < zone.length) {
@@ -20,12 +20,7 @@ static size_t prefix_length(struct slice zone, uint32_t levels)
             break;
         length++;
     }
-    return length;
-}
-
-struct slice pl_zone_prefix(struct slice zone, uint32_t levels)
-{
-    return slice_of(zone.data, prefix_length(zone, levels));
+    return slice_of(zone.data, length);
 }
 
 static uint32_t level_count(struct slice zone)
@@ -40,13 +35,9 @@ uint32_t pl_zone_shared(struct slice a, struct slice b)
 {
     uint32_t most = level_count(a) < level_count(b) ? level_count(a) : level_count(b);
     uint32_t shared = 0;
-    while (shared < most) {
-        struct slice part_a = slice_of(a.data, prefix_length(a, shared + 1));
-        struct slice part_b = slice_of(b.data, prefix_length(b, shared + 1));
-        if (!slice_equal(part_a, part_b))
-            break;
+    while (shared < most &&
+           slice_equal(pl_zone_prefix(a, shared + 1), pl_zone_prefix(b, shared + 1)))
         shared++;
-    }
     return shared;
 }
 
@@ -62,7 +53,7 @@ static uint64_t domain_key(const struct pl_node *node, uint32_t level)
     uint64_t host = level > level_count(node->zone) ? node->host : 0;
     if (node->zone.length == 0)
         return host;
-    return hash_bytes(slice_of(node->zone.data, prefix_length(node->zone, level)), host);
+    return hash_bytes(pl_zone_prefix(node->zone, level), host);
 }
 
 /* Numbers the domains of one level in order of first appearance. */
