@@ -298,14 +298,9 @@ static bool resume(const struct plan_input *input, struct plan_step *step)
         return true;
     if (returned_count == 0)
         return false; /* who is back needs a copy */
+    decide_removal(input, keep, keep_count, step);
     step->kind = PLAN_RESUME;
-    step->row = next_row(input);
-    memset(step->row.members, 0, sizeof(step->row.members));
-    memcpy(step->row.members, keep, keep_count * sizeof(keep[0]));
-    step->row.members_count = keep_count;
     step->row.joiner = (struct wire_member){0, 0};
-    step->row.frozen = false;
-    set_fences(input, step);
     return true;
 }
 

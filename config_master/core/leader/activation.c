@@ -192,8 +192,7 @@ void cm_activation_heard(struct cm_core *core, struct wire_member member)
         const struct cm_chain *chain = CONTAINER_OF(link, struct cm_chain, decided_link);
         const struct plan_row *decided = &chain->decided;
         struct cm_chain_book *book = &core->books[chain->active.chain];
-        if (!book->awaits_beat || cm_member_find(decided->members, decided->members_count,
-                                                 member) == decided->members_count)
+        if (!book->awaits_beat || !cm_row_has_member(decided, member))
             continue;
         book->awaits_beat = false;
         cm_replan_chain(core, chain->active.chain);

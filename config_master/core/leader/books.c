@@ -23,7 +23,7 @@ uint64_t cm_acknowledged_epoch(const struct cm_core *core, uint32_t chain,
 bool cm_seen_is_member(const struct cm_core *core, uint32_t chain, const struct cm_seen *seen)
 {
     const struct plan_row *row = &core->state->chains[chain].active;
-    return cm_member_find(row->members, row->members_count, seen->member) < row->members_count;
+    return cm_row_has_member(row, seen->member);
 }
 
 bool cm_chain_is_halted(const struct cm_core *core, uint32_t chain)
@@ -46,7 +46,7 @@ void cm_books_row_changed(struct cm_core *core, uint32_t chain)
         book->short_since_us = 0;
     else if (book->short_since_us == 0)
         book->short_since_us = core->now_us;
-    if (cm_member_find(row->members, row->members_count, book->returner) < row->members_count) {
+    if (cm_row_has_member(row, book->returner)) {
         struct cm_live *live = cm_live(core, book->returner.node);
         if (live != NULL)
             live->rejoined_us = core->now_us;

@@ -6,6 +6,7 @@
 #include "config_master/core/leader/context.h"
 #include "config_master/core/leader/live.h"
 #include "config_master/core/leader/rescue.h"
+#include "config_master/core/state/membership.h"
 
 /* Replicas ask a node that has returned for their lost chunks within this time. */
 enum { ASKED_US = 5000000 };
@@ -16,9 +17,7 @@ static uint32_t reporter(const struct cm_core *core, uint32_t chain, uint32_t fl
     const struct plan_row *row = &core->state->chains[chain].active;
     for (uint32_t i = 0; i < CM_SEEN; i++) {
         const struct cm_seen *seen = &core->books[chain].seen[i];
-        if ((seen->flags & flag) != 0 &&
-            (cm_member_equal(seen->member, row->joiner) ||
-             cm_member_find(row->members, row->members_count, seen->member) < row->members_count))
+        if ((seen->flags & flag) != 0 && cm_row_names_process(row, seen->member))
             return seen->member.node;
     }
     return 0;

@@ -20,10 +20,7 @@ bool cm_lease_is_withheld(struct cm_core *core, struct wire_member member)
         const struct cm_chain *chain = CONTAINER_OF(link, struct cm_chain, decided_link);
         const struct plan_row *active = &chain->active;
         const struct plan_row *decided = &chain->decided;
-        if (cm_member_find(active->members, active->members_count, member) ==
-                active->members_count ||
-            cm_member_find(decided->members, decided->members_count, member) <
-                decided->members_count)
+        if (!cm_row_has_member(active, member) || cm_row_has_member(decided, member))
             continue;
         if (cm_acknowledged_epoch(core, active->chain, member) >= decided->epoch)
             continue;

@@ -7,6 +7,7 @@
 #include "config_master/core/leader/effects.h"
 #include "config_master/core/leader/live.h"
 #include "config_master/core/leader/replan.h"
+#include "config_master/core/state/membership.h"
 
 void cm_links_reset(struct cm_core *core)
 {
@@ -159,8 +160,7 @@ static bool names_registered_process(const struct cm_core *core, const struct pl
     const struct cm_node *known = cm_state_node(core->state, peer);
     struct wire_member member = {.node = peer,
                                  .incarnation = known == NULL ? 0 : known->incarnation};
-    return cm_member_equal(row->joiner, member) ||
-           cm_member_find(row->members, row->members_count, member) < row->members_count;
+    return cm_row_names_process(row, member);
 }
 
 void cm_links_accuse(struct cm_core *core, uint32_t from, const struct wire_link_report *report)

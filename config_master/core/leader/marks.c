@@ -32,8 +32,7 @@ void cm_marks_told(struct cm_core *core, struct wire_member sender,
     const struct plan_row *row = &core->state->chains[report->chain].active;
     struct cm_chain_book *book = &core->books[report->chain];
     if (report->epoch != row->epoch || report->committed == 0 ||
-        (report->flags & WIRE_REPORT_HALTED) != 0 ||
-        cm_member_find(row->members, row->members_count, sender) == row->members_count)
+        (report->flags & WIRE_REPORT_HALTED) != 0 || !cm_row_has_member(row, sender))
         return;
     uint64_t known = told(core, report->chain);
     if (report->committed == known && report->digest != book->told_digest && book->alarm[0] == 0) {

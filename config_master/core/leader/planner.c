@@ -185,8 +185,7 @@ static bool awaits_word(const struct plan_input *input)
     for (uint32_t i = 0; i < input->nodes_count && input->has_ended; i++) {
         const struct plan_node *fact = &input->nodes[i];
         struct wire_member process = {.node = fact->node, .incarnation = fact->incarnation};
-        if (fact->is_alive && !fact->has_told &&
-            cm_member_find(row->members, row->members_count, process) < row->members_count)
+        if (fact->is_alive && !fact->has_told && cm_row_has_member(row, process))
             return true;
     }
     return false;

@@ -520,9 +520,7 @@ void cm_send_decided(struct cm_core *core, const struct cm_chain *chain, uint32_
         struct wire_member member = chain->active.members[i];
         const struct cm_live *live = cm_live(core, member.node);
         if ((only_node != 0 && member.node != only_node) || live == NULL || live->conn == 0 ||
-            live->incarnation != member.incarnation ||
-            cm_member_find(chain->decided.members, chain->decided.members_count, member) <
-                chain->decided.members_count)
+            live->incarnation != member.incarnation || cm_row_has_member(&chain->decided, member))
             continue;
         struct wire_message *message = cm_emit_message(core, live->conn, WIRE_DECIDED);
         message->u.decided.row = cm_row_to_wire(core->state, &chain->decided);

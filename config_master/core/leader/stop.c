@@ -148,9 +148,7 @@ static bool find_end(const struct cm_core *core, uint32_t number, const struct p
     const struct cm_chain *chain = &core->state->chains[number];
     const struct cm_seen *seen = cm_seen_find(core, number, fact->node);
     struct wire_member process = {.node = fact->node, .incarnation = fact->incarnation};
-    if (input->has_ended && fact->is_alive &&
-        cm_member_find(chain->active.members, chain->active.members_count, process) <
-            chain->active.members_count) {
+    if (input->has_ended && fact->is_alive && cm_row_has_member(&chain->active, process)) {
         *ret_end = (struct end){chain->mark, chain->mark_digest};
         return are_members_at_mark(core, number);
     }

@@ -36,8 +36,7 @@ void cm_apply_install_row(struct cm_apply *apply, struct cm_chain *chain,
         struct wire_member member = chain->active.members[i];
         struct cm_node *node = cm_state_node(apply->state, member.node);
         /* R28: who was removed uses no lease before its map tells it so. */
-        if (node != NULL &&
-            cm_member_find(row->members, row->members_count, member) == row->members_count)
+        if (node != NULL && !cm_row_has_member(row, member))
             node->fence_version = apply->index;
     }
     if (!cm_member_equal(chain->active.members[0], row->members[0]))
@@ -77,8 +76,7 @@ static bool row_is_sound(const struct cm_state *state, const struct cm_chain *ch
 static bool keeps_members(const struct plan_row *before, const struct plan_row *after)
 {
     for (uint32_t i = 0; i < before->members_count; i++) {
-        if (cm_member_find(after->members, after->members_count, before->members[i]) ==
-            after->members_count)
+        if (!cm_row_has_member(after, before->members[i]))
             return false;
     }
     return true;

@@ -387,6 +387,11 @@ uint32_t cm_member_find(const struct wire_member *members, uint32_t count,
     return i;
 }
 
+bool cm_row_has_member(const struct plan_row *row, struct wire_member member)
+{
+    return cm_member_find(row->members, row->members_count, member) < row->members_count;
+}
+
 bool cm_row_has_node(const struct plan_row *row, uint32_t node)
 {
     for (uint32_t i = 0; i < row->members_count; i++) {

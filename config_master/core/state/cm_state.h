@@ -347,6 +347,8 @@ bool cm_state_is_retired(const struct cm_state *state, const struct uuid *disk);
 uint32_t cm_state_memberships(const struct cm_state *state, uint32_t node, uint32_t *ret_chain);
 /* As a member, under whatever incarnation. */
 bool cm_row_has_node(const struct plan_row *row, uint32_t node);
+/* As a member, under this very incarnation. */
+bool cm_row_has_member(const struct plan_row *row, struct wire_member member);
 uint64_t cm_state_setting(const struct cm_state *state, const char *name, uint64_t otherwise);
 enum wire_stop cm_stop_state(const struct cm_state *state);
 bool cm_stop_is_by_host(const struct cm_state *state);

@@ -4,12 +4,8 @@
 
 bool cm_row_names_node(const struct plan_row *row, uint32_t node)
 {
-    if (row->joiner.node == node)
+    if (row->joiner.node == node || cm_row_has_node(row, node))
         return true;
-    for (uint32_t i = 0; i < row->members_count; i++) {
-        if (row->members[i].node == node)
-            return true;
-    }
     for (uint32_t i = 0; i < row->serving_count; i++) {
         if (row->serving[i].node == node)
             return true;
@@ -19,8 +15,7 @@ bool cm_row_names_node(const struct plan_row *row, uint32_t node)
 
 bool cm_row_names_process(const struct plan_row *row, struct wire_member member)
 {
-    return cm_member_equal(row->joiner, member) ||
-           cm_member_find(row->members, row->members_count, member) < row->members_count;
+    return cm_member_equal(row->joiner, member) || cm_row_has_member(row, member);
 }
 
 bool cm_chain_names_node(const struct cm_chain *chain, uint32_t node)
