@@ -102,22 +102,10 @@ void kv_journal_body_end(struct kv_journal_body *body, struct slice batch,
 
 /* ---- reading ---- */
 
-/* So many bytes from the front, or NULL. */
-static const uint8_t *take(struct slice *rest, uint64_t bytes)
-{
-    if (bytes > rest->length)
-        return NULL;
-    const uint8_t *at = rest->data;
-    *rest = slice_of(rest->data + bytes, rest->length - bytes);
-    return at;
-}
-
 struct kv_journal_reader kv_journal_reader_of(struct slice body, struct slice segment)
 {
-    struct kv_journal_reader reader = {.rest = body, .segment = segment};
-    const uint8_t *at = take(&reader.rest, 4);
-    reader.is_broken = at == NULL;
-    reader.operations = at == NULL ? 0 : bytes_get_u32(at);
+    struct kv_journal_reader reader = {.input = codec_reader(body), .segment = segment};
+    reader.operations = (uint32_t)codec_get(&reader.input, 4);
     return reader;
 }
 
@@ -137,34 +125,25 @@ static struct buf *payload_of_splice(struct slice segment, struct slice splice)
 
 bool kv_journal_reader_next(struct kv_journal_reader *reader, struct kv_journal_op *ret_op)
 {
-    if (reader->operations == 0 || reader->is_broken)
+    struct codec *input = &reader->input;
+    if (reader->operations == 0)
         return false;
     reader->operations--;
-    const uint8_t *at = take(&reader->rest, OP_BYTES);
-    reader->is_broken = true;
-    if (at == NULL || (at[0] > KV_OP_DELETE_RANGE && at[0] != KIND_SPLICED_PUT) ||
-        at[1] >= KV_FAMILIES_MAX)
-        return false;
-    struct slice parts[3];
-    for (unsigned i = 0; i < 3; i++) {
-        uint32_t length = bytes_get_u32(at + 2 + 4 * i);
-        const uint8_t *bytes = take(&reader->rest, length);
-        if (bytes == NULL)
-            return false;
-        parts[i] = slice_of(bytes, length);
+    uint64_t kind = codec_get(input, 1);
+    struct kv_journal_op op = {.family = (unsigned)codec_get(input, 1)};
+    size_t key_bytes = codec_get(input, 4);
+    size_t value_bytes = codec_get(input, 4);
+    size_t payload_bytes = codec_get(input, 4);
+    op.key = codec_get_bytes(input, key_bytes);
+    op.value = codec_get_bytes(input, value_bytes);
+    op.payload = codec_get_bytes(input, payload_bytes);
+    if (kind == KIND_SPLICED_PUT && !input->failed && op.family < KV_FAMILIES_MAX) {
+        op.spliced = payload_of_splice(reader->segment, op.payload);
+        op.payload = buf_slice(op.spliced);
     }
-    bool is_spliced = at[0] == KIND_SPLICED_PUT;
-    struct buf *spliced = is_spliced ? payload_of_splice(reader->segment, parts[2]) : NULL;
-    if (is_spliced && spliced == NULL)
-        return false;
-    reader->is_broken = false;
-    *ret_op = (struct kv_journal_op){.kind = is_spliced ? KV_OP_PUT : (enum kv_op_kind)at[0],
-                                     .family = at[1],
-                                     .key = parts[0],
-                                     .value = parts[1],
-                                     .payload = is_spliced ? buf_slice(spliced) : parts[2],
-                                     .spliced = spliced};
-    return true;
+    op.kind = op.spliced != NULL ? KV_OP_PUT : (enum kv_op_kind)kind;
+    *ret_op = op;
+    return codec_require(input, op.kind <= KV_OP_DELETE_RANGE && op.family < KV_FAMILIES_MAX);
 }
 
 static bool put_together(struct kv_journal_reader *reader, const uint8_t *copies, uint32_t count,
@@ -177,30 +156,28 @@ static bool put_together(struct kv_journal_reader *reader, const uint8_t *copies
         uint64_t place = bytes_get_u64(copies + 12);
         if (at < done || at > batch->length || length > batch->length - at)
             return false;
-        const uint8_t *literal = take(&reader->rest, at - done);
-        if (literal == NULL || !kv_place_read(reader->segment, place, length, batch->data + at))
+        struct slice literal = codec_get_bytes(&reader->input, at - done);
+        if (reader->input.failed ||
+            !kv_place_read(reader->segment, place, length, batch->data + at))
             return false;
-        memcpy(batch->data + done, literal, at - done);
+        memcpy(batch->data + done, literal.data, literal.length);
         done = at + length;
     }
-    if (reader->rest.length != batch->length - done)
+    if (reader->input.rest.length != batch->length - done)
         return false;
-    if (reader->rest.length > 0)
-        memcpy(batch->data + done, reader->rest.data, reader->rest.length);
+    if (reader->input.rest.length > 0)
+        memcpy(batch->data + done, reader->input.rest.data, reader->input.rest.length);
     return true;
 }
 
 enum err kv_journal_reader_batch(struct kv_journal_reader *reader, struct buf **ret_batch)
 {
-    const uint8_t *at = reader->is_broken ? NULL : take(&reader->rest, 12);
-    if (at == NULL)
-        return ERR_CORRUPT;
-    uint64_t length = bytes_get_u64(at);
-    uint32_t count = bytes_get_u32(at + 8);
-    const uint8_t *copies = take(&reader->rest, (uint64_t)count * COPY_BYTES);
+    uint64_t length = codec_get(&reader->input, 8);
+    uint32_t count = (uint32_t)codec_get(&reader->input, 4);
+    const uint8_t *copies = codec_get_bytes(&reader->input, (size_t)count * COPY_BYTES).data;
     /* What is copied lies in the segment, so a batch is bounded by what its record could name. */
-    uint64_t length_max = reader->rest.length + (uint64_t)count * reader->segment.length;
-    if (copies == NULL || length > length_max)
+    uint64_t length_max = reader->input.rest.length + (uint64_t)count * reader->segment.length;
+    if (reader->input.failed || length > length_max)
         return ERR_CORRUPT;
     struct buf *batch = buf_new(length);
     if (!put_together(reader, copies, count, batch)) {

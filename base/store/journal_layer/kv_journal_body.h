@@ -11,6 +11,7 @@
 #ifndef CATENA_BASE_STORE_KV_JOURNAL_BODY_H
 #define CATENA_BASE_STORE_KV_JOURNAL_BODY_H
 
+#include "base/codec.h"
 #include "base/kv.h"
 #include "base/store/journal_layer/kv_journal_splice.h"
 
@@ -49,10 +50,9 @@ struct kv_journal_op {
 };
 
 struct kv_journal_reader {
-    struct slice rest;
+    struct codec input;
     struct slice segment;
     uint32_t operations; /* that are left */
-    bool is_broken;
 };
 
 struct kv_journal_reader kv_journal_reader_of(struct slice body, struct slice segment);

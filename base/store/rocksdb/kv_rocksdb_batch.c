@@ -1,6 +1,7 @@
 #include "base/store/rocksdb/kv_rocksdb_batch.h"
 
 #include "base/contract.h"
+#include "base/store/format/kv_coding.h"
 #include "base/store/rocksdb/kv_rocksdb_err.h"
 #include "base/store/rocksdb/kv_rocksdb_internal.h"
 #include "base/store/rocksdb/kv_witness.h"
@@ -157,41 +158,13 @@ enum err kv_rocksdb_clear_family(struct kv_rocksdb *db, unsigned family, char *r
 
 /* ---- decoding ---- */
 
-static bool take_varint(struct slice *rest, uint32_t *ret_value)
+/* family_count: the database has none with that id. */
+static unsigned family_of(const struct kv_rocksdb *db, uint64_t id)
 {
-    uint64_t value = 0;
-    for (unsigned shift = 0; shift < 35 && rest->length > 0; shift += 7) {
-        uint8_t byte = rest->data[0];
-        *rest = slice_of(rest->data + 1, rest->length - 1);
-        value |= (uint64_t)(byte & 127) << shift;
-        if (byte < 128) {
-            *ret_value = (uint32_t)value;
-            return value <= UINT32_MAX;
-        }
-    }
-    return false;
-}
-
-static bool take_string(struct slice *rest, struct slice *ret_bytes)
-{
-    uint32_t length = 0;
-    if (!take_varint(rest, &length) || length > rest->length)
-        return false;
-    *ret_bytes = slice_of(rest->data, length);
-    *rest = slice_of(rest->data + length, rest->length - length);
-    return true;
-}
-
-static bool take_family(const struct kv_rocksdb *db, struct slice *rest, unsigned *ret_family)
-{
-    uint32_t id = 0;
-    if (!take_varint(rest, &id))
-        return false;
     unsigned family = 0;
     while (family < db->family_count && db->family_ids[family] != id)
         family++;
-    *ret_family = family;
-    return family < db->family_count;
+    return family;
 }
 
 bool kv_rocksdb_decode_op(const struct kv_rocksdb *db, struct slice encoded, size_t *at,
@@ -202,13 +175,16 @@ bool kv_rocksdb_decode_op(const struct kv_rocksdb *db, struct slice encoded, siz
     if (begin >= encoded.length)
         return false;
     uint8_t tag = encoded.data[begin];
-    struct slice rest = slice_of(encoded.data + begin + 1, encoded.length - begin - 1);
+    struct kv_input input = {.rest =
+                                 slice_of(encoded.data + begin + 1, encoded.length - begin - 1)};
     enum kv_op_kind deletion = tag == TAG_SINGLE_DELETE ? KV_OP_SINGLE_DELETE : KV_OP_DELETE;
     *ret_op = (struct kv_rocksdb_op){.kind = tag == TAG_PUT ? KV_OP_PUT : deletion};
-    *ret_is_corrupt = (tag != TAG_PUT && tag != TAG_DELETE && tag != TAG_SINGLE_DELETE) ||
-                      !take_family(db, &rest, &ret_op->family) ||
-                      !take_string(&rest, &ret_op->key) ||
-                      (tag == TAG_PUT && !take_string(&rest, &ret_op->value));
-    *at = encoded.length - rest.length;
+    ret_op->family = family_of(db, kv_take_varint(&input));
+    ret_op->key = kv_take_string(&input);
+    if (tag == TAG_PUT)
+        ret_op->value = kv_take_string(&input);
+    *ret_is_corrupt = input.is_broken || ret_op->family == db->family_count ||
+                      (tag != TAG_PUT && tag != TAG_DELETE && tag != TAG_SINGLE_DELETE);
+    *at = encoded.length - input.rest.length;
     return !*ret_is_corrupt;
 }
