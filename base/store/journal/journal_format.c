@@ -43,8 +43,12 @@ void journal_header_encode(const struct journal_header *header, uint8_t *out)
     bytes_put_u64(out + AT_CHECKSUM, hash_bytes(slice_of(out, AT_CHECKSUM), 0));
 }
 
-bool journal_header_decode(const uint8_t *in, struct journal_header *ret_header)
+bool journal_header_at(struct slice file, uint64_t segment, size_t offset,
+                       struct journal_header *ret_header)
 {
+    if (file.length < JOURNAL_HEADER_BYTES || offset > file.length - JOURNAL_HEADER_BYTES)
+        return false;
+    const uint8_t *in = file.data + offset;
     if (bytes_get_u32(in + AT_MAGIC) != JOURNAL_MAGIC ||
         bytes_get_u64(in + AT_CHECKSUM) != hash_bytes(slice_of(in, AT_CHECKSUM), 0))
         return false;
@@ -59,7 +63,18 @@ bool journal_header_decode(const uint8_t *in, struct journal_header *ret_header)
         .length = bytes_get_u64(in + AT_LENGTH),
         .checksum = bytes_get_u64(in + AT_BODY_CHECKSUM),
     };
-    return kind >= JOURNAL_BEGIN && kind <= JOURNAL_SEAL;
+    return kind >= JOURNAL_BEGIN && kind <= JOURNAL_SEAL && ret_header->segment == segment &&
+           ret_header->offset == offset;
+}
+
+bool journal_record_at(struct slice file, uint64_t segment, size_t offset,
+                       struct journal_header *ret_header)
+{
+    if (!journal_header_at(file, segment, offset, ret_header))
+        return false;
+    size_t begin = offset + JOURNAL_HEADER_BYTES;
+    return ret_header->length <= file.length - begin &&
+           checksum_bytes(slice_of(file.data + begin, ret_header->length)) == ret_header->checksum;
 }
 
 /* ---- names ---- */

@@ -33,8 +33,12 @@ static inline uint64_t journal_aligned(uint64_t offset)
 }
 
 void journal_header_encode(const struct journal_header *header, uint8_t *out);
-/* False: no whole header of a known kind. */
-bool journal_header_decode(const uint8_t *in, struct journal_header *ret_header);
+/* False: no whole header of a known kind lies there that was written for this place. */
+bool journal_header_at(struct slice file, uint64_t segment, size_t offset,
+                       struct journal_header *ret_header);
+/* The same, and its body is intact too. */
+bool journal_record_at(struct slice file, uint64_t segment, size_t offset,
+                       struct journal_header *ret_header);
 
 const char *journal_path(const char *directory, uint64_t segment, char path[JOURNAL_PATH_BYTES]);
 /* The file that the next segment is written to. */

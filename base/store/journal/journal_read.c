@@ -10,7 +10,6 @@
 
 #include "base/buf.h"
 #include "base/bytes.h"
-#include "base/hash.h"
 #include "base/store/journal/journal_format.h"
 #include "base/system/disk_read.h"
 #include "base/system/file.h"
@@ -92,31 +91,13 @@ static enum err read_segment(const struct reading *reading, uint64_t segment,
                                 (unsigned long long)segment, err_text(err));
 }
 
-static bool header_at(struct slice bytes, uint64_t segment, size_t offset,
-                      struct journal_header *ret_header)
-{
-    return bytes.length >= JOURNAL_HEADER_BYTES && offset <= bytes.length - JOURNAL_HEADER_BYTES &&
-           journal_header_decode(bytes.data + offset, ret_header) &&
-           ret_header->segment == segment && ret_header->offset == offset;
-}
-
-static bool record_at(struct slice bytes, uint64_t segment, size_t offset,
-                      struct journal_header *ret_header)
-{
-    if (!header_at(bytes, segment, offset, ret_header))
-        return false;
-    size_t begin = offset + JOURNAL_HEADER_BYTES;
-    return ret_header->length <= bytes.length - begin &&
-           checksum_bytes(slice_of(bytes.data + begin, ret_header->length)) == ret_header->checksum;
-}
-
 /* Something behind the offset was written when the record that is missing there was on stable
  * storage. */
 static bool is_cut_short(struct slice bytes, uint64_t segment, size_t offset, uint64_t missing)
 {
     struct journal_header later;
     for (; offset + JOURNAL_HEADER_BYTES <= bytes.length; offset += JOURNAL_ALIGNMENT)
-        if (bytes.data[offset] == 'C' && header_at(bytes, segment, offset, &later) &&
+        if (bytes.data[offset] == 'C' && journal_header_at(bytes, segment, offset, &later) &&
             later.synced >= missing)
             return true;
     return false;
@@ -128,7 +109,7 @@ static bool may_hide_record(const struct contents *contents, uint64_t segment, s
 {
     struct slice bytes = buf_slice(contents->bytes);
     struct journal_header header;
-    if (header_at(bytes, segment, offset, &header))
+    if (journal_header_at(bytes, segment, offset, &header))
         return has_bad_block(contents, offset, JOURNAL_HEADER_BYTES + header.length);
     return has_bad_block(contents, offset, JOURNAL_HEADER_BYTES) &&
            (has_bad_block(contents, offset, 1) || bytes.data[offset] == 'C');
@@ -140,7 +121,7 @@ static enum err visit_segment(struct reading *reading, uint64_t segment,
     struct slice bytes = buf_slice(contents->bytes);
     size_t offset = 0;
     struct journal_header header;
-    while (record_at(bytes, segment, offset, &header) && header.kind != JOURNAL_SEAL &&
+    while (journal_record_at(bytes, segment, offset, &header) && header.kind != JOURNAL_SEAL &&
            (offset == 0
                 ? header.kind == JOURNAL_BEGIN
                 : header.kind != JOURNAL_BEGIN && header.sequence == reading->sequence + 1)) {
@@ -208,7 +189,7 @@ enum err journal_settle(const char *directory, const struct journal_system *syst
 static bool is_sealed(struct slice bytes, uint64_t segment)
 {
     struct journal_header header;
-    for (size_t offset = 0; record_at(bytes, segment, offset, &header);
+    for (size_t offset = 0; journal_record_at(bytes, segment, offset, &header);
          offset = journal_aligned(offset + JOURNAL_HEADER_BYTES + header.length))
         if (header.kind == JOURNAL_SEAL)
             return true;
@@ -226,7 +207,7 @@ static enum err find_oldest(const struct reading *reading, uint64_t *ret_oldest)
     if (err == ERR_OK && is_sealed(buf_slice(contents.bytes), newest))
         err = tell(reading, ERR_CORRUPT, "segment %llu is missing", (unsigned long long)newest + 1);
     if (err == ERR_OK &&
-        (!header_at(buf_slice(contents.bytes), newest, 0, &header) ||
+        (!journal_header_at(buf_slice(contents.bytes), newest, 0, &header) ||
          header.kind != JOURNAL_BEGIN || header.oldest == 0 || header.oldest > newest))
         err = tell(reading, ERR_CORRUPT, "segment %llu is damaged at its beginning",
                    (unsigned long long)newest);

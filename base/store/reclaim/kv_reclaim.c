@@ -5,6 +5,7 @@
 #include <stdatomic.h>
 #include <time.h>
 
+#include "base/common_prefix.h"
 #include "base/contract.h"
 #include "base/store/journal_layer/kv_walk.h"
 #include "base/store/reclaim/kv_garbage.h"
@@ -159,14 +160,6 @@ void kv_reclaim_yield(struct kv_reclaim *reclaim)
 
 /* ---- measuring ---- */
 
-static size_t shared_length(struct slice a, struct slice b)
-{
-    size_t length = 0;
-    while (length < a.length && length < b.length && a.data[length] == b.data[length])
-        length++;
-    return length;
-}
-
 /* What the live records of [from, to) take in an SST file, where a key is stored without what it
  * shares with the one before. UINT64_MAX: more than bytes_max, or they cannot be read. */
 static uint64_t live_bytes(struct kv_reclaim *reclaim, unsigned family, struct slice from,
@@ -180,8 +173,8 @@ static uint64_t live_bytes(struct kv_reclaim *reclaim, unsigned family, struct s
     struct slice row;
     kv_walk_open(&walk, reclaim->journal, family, from, to);
     while (bytes <= bytes_max && kv_walk_next(&walk, &key, &row)) {
-        bytes += key.length - shared_length(key, slice_of(previous, previous_length)) + row.length +
-                 RECORD_BYTES;
+        bytes += key.length - common_prefix_bytes(key, slice_of(previous, previous_length)) +
+                 row.length + RECORD_BYTES;
         previous_length = key.length < sizeof previous ? key.length : sizeof previous;
         if (previous_length > 0)
             memcpy(previous, key.data, previous_length);

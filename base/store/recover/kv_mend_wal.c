@@ -2,7 +2,6 @@
 
 #include <unistd.h>
 
-#include "base/hash.h"
 #include "base/store/format/kv_log_file.h"
 #include "base/store/journal/journal_format.h"
 #include "base/store/journal_layer/kv_journal_body.h"
@@ -93,15 +92,6 @@ struct journal_copy {
     struct buf *segments[2];
     struct kv_journal_body body;
 };
-
-static bool header_at(struct slice bytes, uint64_t segment, size_t offset,
-                      struct journal_header *ret_header)
-{
-    return bytes.length >= JOURNAL_HEADER_BYTES && offset <= bytes.length - JOURNAL_HEADER_BYTES &&
-           journal_header_decode(bytes.data + offset, ret_header) &&
-           ret_header->segment == segment && ret_header->offset == offset &&
-           ret_header->length <= bytes.length - offset - JOURNAL_HEADER_BYTES;
-}
 
 static struct slice body_of(const struct buf *segment, const struct journal_header *header)
 {
@@ -203,8 +193,7 @@ static enum err copy_records(struct journal_copy *copy, uint64_t segment)
     enum err err = ERR_OK;
     for (size_t at = 0; at < bytes->length && err == ERR_OK;) {
         struct journal_header header;
-        if (bytes->data[at] == 0 || !header_at(buf_slice(bytes), segment, at, &header) ||
-            checksum_bytes(body_of(bytes, &header)) != header.checksum) {
+        if (bytes->data[at] == 0 || !journal_record_at(buf_slice(bytes), segment, at, &header)) {
             at += JOURNAL_ALIGNMENT;
             continue;
         }
