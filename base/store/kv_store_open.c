@@ -95,15 +95,12 @@ static enum err open_values(struct kv_store *store, const struct kv_store_option
         .journal = store->journal,
         .reclaim = store->reclaim,
     };
-    for (unsigned i = 0; i < options->family_count; i++)
-        values.external_min_bytes[i] = options->families[i].external_min_bytes;
     for (unsigned i = 0; i < options->family_count; i++) {
+        values.external_min_bytes[i] = options->families[i].external_min_bytes;
         if (options->families[i].holds_counts) {
             values.has_counts_family = true;
             values.counts_family = i;
         }
-    }
-    for (unsigned i = 0; i < options->family_count; i++) {
         values.head_bytes[i] = options->families[i].head_bytes;
         values.has_heirs[i] = options->families[i].has_heirs;
     }

@@ -2,6 +2,7 @@
 #ifndef CATENA_BASE_STORE_KV_JOURNAL_INTERNAL_H
 #define CATENA_BASE_STORE_KV_JOURNAL_INTERNAL_H
 
+#include <limits.h>
 #include <pthread.h>
 #include <stdatomic.h>
 
@@ -79,6 +80,11 @@ static inline bool has_policy(const struct kv_journal *journal, unsigned family,
                               enum kv_journal_policy policy)
 {
     return journal->options.policies[family] == policy;
+}
+
+static inline const char *journal_directory(const struct kv_journal *journal, char path[PATH_MAX])
+{
+    return text_format(path, PATH_MAX, "%s/journal", kv_rocksdb_directory(journal->db));
 }
 
 /* Returns `err`. If that is an error, ret_text gets what has failed and why. */

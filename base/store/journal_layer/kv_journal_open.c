@@ -80,13 +80,6 @@ void kv_journal_free(struct kv_journal *journal)
     mem_free(journal);
 }
 
-static const char *journal_directory(const struct kv_journal *journal, struct text *path)
-{
-    text_init(path);
-    text_append(path, "%s/journal", kv_rocksdb_directory(journal->db));
-    return text_cstr(path);
-}
-
 static void make_log(struct kv_journal *journal, const char *directory,
                      const struct journal_end *end)
 {
@@ -141,15 +134,14 @@ enum err kv_journal_open(struct kv_journal *journal, struct kv_rocksdb *db,
     /* RocksDB has begun a new manifest, and the journal has the writes of the flushes to come. */
     if (!journal->is_read_only)
         kv_witness_record_manifest(kv_rocksdb_directory(db));
-    struct text path;
+    char path[PATH_MAX];
     uint64_t begun_us = clock_monotonic_us();
     struct journal_end end = {0};
-    const char *directory = journal_directory(journal, &path);
+    const char *directory = journal_directory(journal, path);
     enum err err = kv_journal_replay(journal, directory, &end, ret_text, text_size);
     if (err == ERR_OK && !journal->is_read_only)
         err = go_on(journal, directory, &end, ret_text, text_size);
     journal->stats.replay_us = clock_monotonic_us() - begun_us;
-    text_release(&path);
     atomic_store(&journal->is_active, true);
     return err;
 }
@@ -216,9 +208,8 @@ enum err kv_journal_begin(struct kv_journal *journal, char *ret_text, size_t tex
 {
     if (is_active(journal))
         return ERR_OK;
-    struct text path;
-    enum err err = begin(journal, journal_directory(journal, &path), ret_text, text_size);
-    text_release(&path);
+    char path[PATH_MAX];
+    enum err err = begin(journal, journal_directory(journal, path), ret_text, text_size);
     if (err != ERR_OK) {
         undo_begin(journal);
         return err;

@@ -71,12 +71,9 @@ static enum err visit(void *context, const struct journal_record *record)
     }
     struct buf *batch = NULL;
     enum err err = kv_journal_reader_batch(&reader, &batch);
-    if (err != ERR_OK || batch->length == 0) {
-        buf_unref(batch);
-        return err;
-    }
-    err = replay->journal->is_read_only ? keep_batch(replay, buf_slice(batch))
-                                        : apply_batch(replay, buf_slice(batch));
+    if (err == ERR_OK && batch->length > 0)
+        err = replay->journal->is_read_only ? keep_batch(replay, buf_slice(batch))
+                                            : apply_batch(replay, buf_slice(batch));
     buf_unref(batch);
     return err;
 }

@@ -1,6 +1,4 @@
 /* Reading the journal back from the device while the store is open, exactly as a start would. */
-#include <limits.h>
-
 #include "base/store/journal_layer/kv_journal_internal.h"
 
 static enum err count_record(void *context, const struct journal_record *record)
@@ -14,8 +12,7 @@ static enum err read_back(struct kv_journal *journal, uint64_t sequence, uint64_
 {
     char directory[PATH_MAX];
     struct journal_end end = {0};
-    text_format(directory, sizeof directory, "%s/journal", kv_rocksdb_directory(journal->db));
-    enum err err = journal_settle(directory, journal->options.system);
+    enum err err = journal_settle(journal_directory(journal, directory), journal->options.system);
     if (err == ERR_OK)
         err = journal_read(directory, count_record, bytes, &end, NULL, 0);
     return err == ERR_OK && (end.sequence < sequence || end.has_bad_blocks) ? ERR_CORRUPT : err;

@@ -213,9 +213,8 @@ bool kv_rocksdb_is_flushing(struct kv_rocksdb *db)
 {
     uint64_t waiting = 0;
     for (unsigned i = 0; i <= db->family_count; i++)
-        if (rocksdb_property_int_cf(db->handle,
-                                    i == db->family_count ? db->settings : db->families[i],
-                                    "rocksdb.num-immutable-mem-table", &waiting) != 0 ||
+        if (rocksdb_property_int_cf(db->handle, db->families[i], "rocksdb.num-immutable-mem-table",
+                                    &waiting) != 0 ||
             waiting > 0)
             return true;
     return false;
