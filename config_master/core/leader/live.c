@@ -73,6 +73,14 @@ bool cm_member_is_alive(const struct cm_core *core, struct wire_member member)
     return node != NULL && node->incarnation == member.incarnation && cm_is_alive(core, node->id);
 }
 
+bool cm_has_live_member(const struct cm_core *core, const struct plan_row *row)
+{
+    for (uint32_t i = 0; i < row->members_count; i++)
+        if (cm_member_is_alive(core, row->members[i]))
+            return true;
+    return false;
+}
+
 uint64_t cm_silence_allowed_us(const struct cm_core *core, const struct cm_live *live)
 {
     uint64_t usual_us = core->options.silence_us;

@@ -186,6 +186,7 @@ bool cm_is_alive(const struct cm_core *core, uint32_t node);
 bool cm_is_suspect(const struct cm_core *core, const struct cm_node *node);
 /* Whether this incarnation is the node's registered one, and is believed to be alive. */
 bool cm_member_is_alive(const struct cm_core *core, struct wire_member member);
+bool cm_has_live_member(const struct cm_core *core, const struct plan_row *row);
 /* The adaptive timeout: how long this node may send no heartbeat before it is judged down. */
 uint64_t cm_silence_allowed_us(const struct cm_core *core, const struct cm_live *live);
 /* Records what a heartbeat says of the load (R118), and of the nodes that its sender hears. */

@@ -71,20 +71,12 @@ static bool is_at_mark(const struct cm_core *core, uint32_t number, struct wire_
            (chain->mark == 0 || seen->digest == chain->mark_digest);
 }
 
-static bool has_live_member(const struct cm_core *core, const struct plan_row *row)
-{
-    for (uint32_t i = 0; i < row->members_count; i++)
-        if (cm_member_is_alive(core, row->members[i]))
-            return true;
-    return false;
-}
-
 /* Nobody can serve it, and no restart is on its way. */
 static bool is_down(const struct cm_core *core, uint32_t number)
 {
     const struct cm_chain *chain = &core->state->chains[number];
-    return !has_live_member(core, &chain->active) &&
-           !(chain->has_decided && has_live_member(core, &chain->decided));
+    return !cm_has_live_member(core, &chain->active) &&
+           !(chain->has_decided && cm_has_live_member(core, &chain->decided));
 }
 
 /* The node that keeps the chain from its end; 0: it has ended, or stands still anyway, because it
@@ -229,7 +221,7 @@ static bool is_over(const struct cm_core *core, enum wire_stop stop)
             continue;
         bool is_given_up = stop == WIRE_STOP_LEAVING ||
                            (back_us != 0 && core->now_us > back_us + cm_stop_grace_us(core, i));
-        if (!is_given_up || has_live_member(core, row))
+        if (!is_given_up || cm_has_live_member(core, row))
             return false;
     }
     return true;

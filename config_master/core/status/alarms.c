@@ -27,17 +27,6 @@ enum {
     NUMBERS_SHOWN = 6,
 };
 
-static bool has_living_member(const struct cm_core *core, const struct plan_row *row)
-{
-    for (uint32_t i = 0; i < row->members_count; i++) {
-        const struct cm_node *node = cm_state_node(core->state, row->members[i].node);
-        if (node != NULL && node->incarnation == row->members[i].incarnation &&
-            cm_is_alive(core, node->id))
-            return true;
-    }
-    return false;
-}
-
 static void print_chain(const struct cm_core *core, uint32_t chain, struct text *text)
 {
     const struct cm_chain_book *book = &core->books[chain];
@@ -101,7 +90,7 @@ static void print_rolled_back(const struct cm_core *core, struct text *text)
                 continue;
             numbers_add(&nodes, seen->member.node);
             numbers_add(&chains, chain);
-            if (!has_living_member(core, &core->state->chains[chain].active))
+            if (!cm_has_live_member(core, &core->state->chains[chain].active))
                 numbers_add(&waiting, chain);
         }
     }

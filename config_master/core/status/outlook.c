@@ -228,10 +228,8 @@ static bool is_choice_of_all(const struct cm_core *core, uint32_t node)
 {
     for (uint32_t i = 0; i < core->state->chain_count; i++) {
         const struct plan_row *row = &core->state->chains[i].active;
-        bool lives = false;
-        for (uint32_t k = 0; k < row->members_count; k++)
-            lives = lives || cm_member_is_alive(core, row->members[k]);
-        if (!lives && (!is_all_incomplete(core, row) || best_incomplete(core, row) != node))
+        if (!cm_has_live_member(core, row) &&
+            (!is_all_incomplete(core, row) || best_incomplete(core, row) != node))
             return false;
     }
     return true;
