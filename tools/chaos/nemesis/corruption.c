@@ -128,7 +128,7 @@ struct scrubs {
 static bool are_scrubbed(struct rig *rig, void *context)
 {
     struct scrubs *scrubs = context;
-    struct catena_cluster *cluster = rig_ask(rig);
+    const struct catena_cluster *cluster = rig_ask(rig);
     for (size_t i = 0; cluster != NULL && i < cluster->scrub_count; i++) {
         const struct catena_scrub *scrub = &cluster->scrubs[i];
         bool *is_done = &scrubs->is_done[scrub->node - 1];
@@ -136,7 +136,6 @@ static bool are_scrubbed(struct rig *rig, void *context)
         if (!*is_done && !scrub->is_running)
             (void)catena_admin_scrub_start(rig->client, scrub->node, SCRUB_RATE);
     }
-    catena_cluster_free(cluster);
     return memchr(scrubs->is_done, false, rig->nodes) == NULL;
 }
 

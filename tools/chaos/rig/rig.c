@@ -390,6 +390,7 @@ static void wait_for_orphans(void)
 
 void rig_close(struct rig *rig)
 {
+    catena_cluster_free(rig->answer);
     catena_close(rig->client);
     for (uint32_t i = 0; i <= rig->host_count; i++) {
         if (rig->hosts[i].pid > 0)

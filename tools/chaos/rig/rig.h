@@ -40,6 +40,7 @@ struct rig {
     struct network network;
     struct prng prng;
     struct catena_client *client;
+    struct catena_cluster *answer;          /* the latest of rig_ask() */
     struct progress *progress[RIG_CLIENTS]; /* NULL before they are started */
     atomic_bool is_stopping;                /* somebody wants the run to end */
     bool is_broken;                         /* the test itself cannot go on; `trouble` says why */
@@ -105,8 +106,9 @@ void rig_close(struct rig *rig);
 uint64_t rig_wait_whole(struct rig *rig, uint64_t since_us, uint64_t limit_us, struct text *why);
 /* The same for callers that need neither the time nor the reason. */
 bool rig_becomes_whole(struct rig *rig, uint64_t since_us, uint64_t limit_us);
-/* What `catena status` shows. NULL: the masters do not answer; the test goes on and asks again. */
-struct catena_cluster *rig_ask(struct rig *rig);
+/* What `catena status` shows. NULL: the masters do not answer; the test goes on and asks again.
+ * The rig owns the answer, which is valid until anybody asks again: waiting may do that. */
+const struct catena_cluster *rig_ask(struct rig *rig);
 /* A condition for rig_until: no chain is waiting to be split. */
 bool rig_is_split_done(struct rig *rig, void *unused);
 /* Does the second harm if nobody has waited so far. */

@@ -51,7 +51,7 @@ struct observation {
 /* Returns whether the cluster reports that it has no work. */
 static bool observe(struct rig *rig, struct observation *seen)
 {
-    struct catena_cluster *cluster = rig_ask(rig);
+    const struct catena_cluster *cluster = rig_ask(rig);
     const struct catena_coding *coding = cluster == NULL ? NULL : cluster->coding;
     bool is_done = cluster != NULL;
     uint64_t bytes = 0;
@@ -64,7 +64,6 @@ static bool observe(struct rig *rig, struct observation *seen)
     }
     if (!is_done || bytes != seen->bytes)
         *seen = (struct observation){bytes, clock_monotonic_us()};
-    catena_cluster_free(cluster);
     return is_done;
 }
 

@@ -123,13 +123,10 @@ static bool open_client(struct rig *rig)
 
 static uint32_t count_alive(struct rig *rig)
 {
-    struct catena_cluster *cluster = NULL;
+    const struct catena_cluster *cluster = rig_ask(rig);
     uint32_t alive = 0;
-    if (catena_cluster_get(rig->client, &cluster) != CATENA_OK)
-        return 0;
-    for (size_t i = 0; i < cluster->node_count; i++)
+    for (size_t i = 0; cluster != NULL && i < cluster->node_count; i++)
         alive += strcmp(cluster->nodes[i].state, "alive") == 0;
-    catena_cluster_free(cluster);
     return alive;
 }
 
@@ -174,10 +171,9 @@ static bool wait_for_level(struct rig *rig)
         known = processes[i].features > known ? processes[i].features : known;
     free(processes);
     do {
-        struct catena_cluster *cluster = NULL;
-        if (catena_cluster_get(rig->client, &cluster) == CATENA_OK)
+        const struct catena_cluster *cluster = rig_ask(rig);
+        if (cluster != NULL)
             rig->level = cluster->features;
-        catena_cluster_free(cluster);
     } while (rig->level < known && clock_monotonic_us() < until_us && rig_wait(rig, 100000));
     return !rig->is_broken;
 }

@@ -75,10 +75,10 @@ void rig_keep_status(struct rig *rig, const char *reason)
 
 bool rig_lists(struct rig *rig, const struct host *host, bool as_member)
 {
-    struct catena_cluster *cluster = NULL;
+    const struct catena_cluster *cluster = rig_ask(rig);
     bool is_member = false;
     bool has_leader = false;
-    if (catena_cluster_get(rig->client, &cluster) != CATENA_OK)
+    if (cluster == NULL)
         return false;
     for (size_t i = 0; i < cluster->master_count; i++) {
         has_leader |= cluster->masters[i].is_leader;
@@ -86,25 +86,7 @@ bool rig_lists(struct rig *rig, const struct host *host, bool as_member)
     }
     for (size_t i = 0; i < cluster->node_count; i++)
         is_member |= host->kind == HOST_NODE && cluster->nodes[i].node == host->id;
-    catena_cluster_free(cluster);
     return has_leader && is_member == as_member;
-}
-
-/* In how many chains it is a whole member; -1: nobody says. */
-static int count_chains(struct rig *rig, const struct host *node)
-{
-    struct catena_cluster *cluster = NULL;
-    int count = 0;
-    if (catena_cluster_get(rig->client, &cluster) != CATENA_OK)
-        return -1;
-    for (size_t i = 0; i < cluster->chain_count; i++) {
-        const struct catena_chain *chain = &cluster->chains[i];
-        for (size_t m = 0; m < chain->member_count; m++)
-            count +=
-                chain->members[m].node == node->id && strcmp(chain->members[m].role, "joiner") != 0;
-    }
-    catena_cluster_free(cluster);
-    return count;
 }
 
 static bool drain(struct rig *rig, const struct host *node)
@@ -114,16 +96,15 @@ static bool drain(struct rig *rig, const struct host *node)
 
 static bool is_drained(struct rig *rig, const struct host *node)
 {
-    struct catena_cluster *cluster = NULL;
+    const struct catena_cluster *cluster = rig_ask(rig);
     bool is_done = false;
-    if (catena_cluster_get(rig->client, &cluster) != CATENA_OK)
+    if (cluster == NULL)
         return false;
     if (cluster->drain_count == 0 && rig->is_pair_of_events)
         (void)drain(rig, node); /* masters that were restored meanwhile do not know of it */
     for (size_t i = 0; i < cluster->drain_count; i++)
         is_done = is_done || (cluster->drains[i].node == node->id &&
                               cluster->drains[i].chains == 0 && cluster->drain_slots[i] == 0);
-    catena_cluster_free(cluster);
     return is_done;
 }
 
@@ -147,9 +128,18 @@ static bool forget(struct rig *rig, const struct host *node)
            rig_lists(rig, node, false);
 }
 
+/* Whether it is a whole member of some chain. */
 static bool has_chains(struct rig *rig, const struct host *node)
 {
-    return count_chains(rig, node) > 0;
+    const struct catena_cluster *cluster = rig_ask(rig);
+    for (size_t i = 0; cluster != NULL && i < cluster->chain_count; i++) {
+        const struct catena_chain *chain = &cluster->chains[i];
+        for (size_t m = 0; m < chain->member_count; m++) {
+            if (chain->members[m].node == node->id && strcmp(chain->members[m].role, "joiner") != 0)
+                return true;
+        }
+    }
+    return false;
 }
 
 static bool is_all_there(struct rig *rig, const struct host *node)

@@ -88,11 +88,9 @@ bool rig_start_peers(struct rig *rig)
 
 static bool has_all_masters(struct rig *rig, void *unused)
 {
-    struct catena_cluster *cluster = rig_ask(rig);
-    bool has_all = cluster != NULL && cluster->master_count == RIG_MASTERS;
+    const struct catena_cluster *cluster = rig_ask(rig);
     (void)unused;
-    catena_cluster_free(cluster);
-    return has_all;
+    return cluster != NULL && cluster->master_count == RIG_MASTERS;
 }
 
 bool rig_join_others(struct rig *rig)

@@ -9,22 +9,21 @@
 
 enum { SCRUB_LIMIT_US = 60000000, SCRUB_RATE = 200 << 20 };
 
-struct catena_cluster *rig_ask(struct rig *rig)
+const struct catena_cluster *rig_ask(struct rig *rig)
 {
-    struct catena_cluster *cluster = NULL;
-    if (catena_cluster_get(rig->client, &cluster) != CATENA_OK)
-        return NULL;
-    rig_learn_ids(rig, cluster);
-    return cluster;
+    catena_cluster_free(rig->answer);
+    if (catena_cluster_get(rig->client, &rig->answer) == CATENA_OK)
+        rig_learn_ids(rig, rig->answer);
+    else
+        rig->answer = NULL;
+    return rig->answer;
 }
 
 bool rig_is_split_done(struct rig *rig, void *unused)
 {
-    struct catena_cluster *cluster = rig_ask(rig);
-    bool is_done = cluster != NULL && cluster->chains_wanted <= cluster->chain_count;
+    const struct catena_cluster *cluster = rig_ask(rig);
     (void)unused;
-    catena_cluster_free(cluster);
-    return is_done;
+    return cluster != NULL && cluster->chains_wanted <= cluster->chain_count;
 }
 
 static bool chain_is_whole(const struct catena_chain *chain, struct text *why)
@@ -80,14 +79,12 @@ static bool cluster_is_whole(const struct catena_cluster *cluster, uint32_t node
 
 bool rig_is_whole(struct rig *rig, struct text *why)
 {
-    struct catena_cluster *cluster = rig_ask(rig);
+    const struct catena_cluster *cluster = rig_ask(rig);
     if (cluster == NULL) {
         text_append(why, "the masters do not answer: %s", catena_error_text());
         return false;
     }
-    bool is_whole = cluster_is_whole(cluster, rig_node_count(rig), why);
-    catena_cluster_free(cluster);
-    return is_whole;
+    return cluster_is_whole(cluster, rig_node_count(rig), why);
 }
 
 static bool clients_are_served(const struct rig *rig, uint64_t since_us, struct text *why)
@@ -147,21 +144,20 @@ bool rig_strike_beside_first(struct rig *rig)
 
 struct host *rig_leader(struct rig *rig)
 {
-    struct catena_cluster *cluster = rig_ask(rig);
+    const struct catena_cluster *cluster = rig_ask(rig);
     struct host *leader = rig_master(rig, 1 + (uint32_t)prng_below(&rig->prng, RIG_MASTERS));
     for (size_t i = 0; cluster != NULL && i < cluster->master_count; i++) {
         for (uint32_t h = 0; cluster->masters[i].is_leader && h < rig->servers; h++)
             if (rig->hosts[h].master_id == cluster->masters[i].master)
                 leader = &rig->hosts[h];
     }
-    catena_cluster_free(cluster);
     return leader;
 }
 
 /* With four nodes for three replicas, one that was away may serve nothing for a while. */
 struct host *rig_any_node(struct rig *rig)
 {
-    struct catena_cluster *cluster = rig_ask(rig);
+    const struct catena_cluster *cluster = rig_ask(rig);
     uint32_t node = 1 + (uint32_t)prng_below(&rig->prng, rig->nodes);
     if (cluster != NULL && cluster->chain_count > 0) {
         const struct catena_chain *chain =
@@ -169,13 +165,12 @@ struct host *rig_any_node(struct rig *rig)
         if (chain->member_count > 0)
             node = chain->members[prng_below(&rig->prng, chain->member_count)].node;
     }
-    catena_cluster_free(cluster);
     return rig_host_of_node(rig, node);
 }
 
 void rig_any_link(struct rig *rig, struct host **ret_head, struct host **ret_next)
 {
-    struct catena_cluster *cluster = rig_ask(rig);
+    const struct catena_cluster *cluster = rig_ask(rig);
     *ret_head = rig_node(rig, 1);
     *ret_next = rig_node(rig, 2);
     if (cluster != NULL && cluster->chain_count > 0) {
@@ -187,7 +182,6 @@ void rig_any_link(struct rig *rig, struct host **ret_head, struct host **ret_nex
             *ret_next = rig_host_of_node(rig, chain->members[at + 1].node);
         }
     }
-    catena_cluster_free(cluster);
 }
 
 bool rig_has_scrubbed(const struct catena_scrub *scrub, uint64_t since_ms)
@@ -202,7 +196,7 @@ void rig_scrub(struct rig *rig, const struct host *node)
     uint64_t since_ms = clock_wall_ms();
     bool is_done = false;
     while (!is_done && clock_monotonic_us() < until_us && rig_wait(rig, 200000)) {
-        struct catena_cluster *cluster = rig_ask(rig);
+        const struct catena_cluster *cluster = rig_ask(rig);
         bool is_idle = false;
         rig_start_missing(rig);
         for (size_t i = 0; cluster != NULL && i < cluster->scrub_count; i++) {
@@ -214,6 +208,5 @@ void rig_scrub(struct rig *rig, const struct host *node)
         }
         if (is_idle)
             (void)catena_admin_scrub_start(rig->client, node->id, SCRUB_RATE);
-        catena_cluster_free(cluster);
     }
 }

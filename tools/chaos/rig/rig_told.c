@@ -38,9 +38,8 @@ void rig_expect_told(struct rig *rig, const struct host *host)
     if (rig->is_pair)
         return;
     while (!is_done && clock_monotonic_us() < until_us) {
-        struct catena_cluster *cluster = rig_ask(rig);
+        const struct catena_cluster *cluster = rig_ask(rig);
         is_done = cluster != NULL && is_away(cluster, host);
-        catena_cluster_free(cluster);
         if (!is_done && !rig_wait(rig, TICK_US))
             return;
     }
@@ -125,20 +124,19 @@ static uint64_t add_epochs(const struct catena_cluster *cluster)
 
 static struct watch watch_begin(struct rig *rig)
 {
-    struct catena_cluster *cluster = rig_ask(rig);
+    const struct catena_cluster *cluster = rig_ask(rig);
     struct watch watch = {.begun_us = clock_monotonic_us(), .has_other_why = true};
     if (cluster != NULL) {
         watch.term = cluster->term;
         watch.epochs = add_epochs(cluster);
         watch.has_other_why = cluster->moves.under_way + cluster->moves.left > 0;
     }
-    catena_cluster_free(cluster);
     return watch;
 }
 
 static void watch_look(struct rig *rig, struct watch *watch)
 {
-    struct catena_cluster *cluster = rig_ask(rig);
+    const struct catena_cluster *cluster = rig_ask(rig);
     if (cluster == NULL)
         return;
     uint64_t lasted_us = clock_monotonic_us() - watch->begun_us;
@@ -158,7 +156,6 @@ static void watch_look(struct rig *rig, struct watch *watch)
     /* A disk that a busy machine makes slow, for one. */
     watch->has_other_why |= cluster->term != watch->term || cluster->alarms[0] != '\0';
     watch->has_changed |= add_epochs(cluster) != watch->epochs;
-    catena_cluster_free(cluster);
 }
 
 static bool must_be_told(const struct rig *rig, const struct watch *watch)
@@ -199,12 +196,11 @@ static void expect_alarm(struct rig *rig, const char *words, bool needs_object_l
     bool is_told = false;
     bool counts = !rig->is_pair;
     while (counts && !is_told && clock_monotonic_us() < until_us) {
-        struct catena_cluster *cluster = rig_ask(rig);
+        const struct catena_cluster *cluster = rig_ask(rig);
         if (cluster != NULL && has_leader(cluster)) {
             counts = !needs_object_lock || cluster->time_ms != 0;
             is_told = strstr(cluster->alarms, words) != NULL;
         }
-        catena_cluster_free(cluster);
         counts = counts && (is_told || rig_wait(rig, TICK_US));
     }
     if (counts)

@@ -74,24 +74,21 @@ bool coded_set_expect_healed(struct rig *rig, struct coded_set *set)
 
 bool coded_set_draw_holders(struct rig *rig, struct host *ret_holders[RIG_CODING_M])
 {
-    struct catena_cluster *cluster = rig_ask(rig);
+    const struct catena_cluster *cluster = rig_ask(rig);
     const struct catena_coding *coding = cluster == NULL ? NULL : cluster->coding;
     const struct catena_coding_group *group = NULL;
     for (size_t i = 0, found = 0; coding != NULL && i < coding->group_count; i++) {
         if (coding->groups[i].bytes > 0 && prng_below(&rig->prng, ++found) == 0)
             group = &coding->groups[i];
     }
-    bool is_found = group != NULL;
-    if (is_found) {
-        size_t one = prng_below(&rig->prng, group->slot_count);
-        size_t other =
-            (one + prng_between(&rig->prng, 1, group->slot_count - 1)) % group->slot_count;
-        ret_holders[0] = rig_host_of_node(rig, group->slots[one].node);
-        ret_holders[1] = rig_host_of_node(rig, group->slots[other].node);
-        rig_say(rig, "%s and %s", ret_holders[0]->name, ret_holders[1]->name);
-    } else {
+    if (group == NULL) {
         rig_decline(rig, "no coding group has data");
+        return false;
     }
-    catena_cluster_free(cluster);
-    return is_found;
+    size_t one = prng_below(&rig->prng, group->slot_count);
+    size_t other = (one + prng_between(&rig->prng, 1, group->slot_count - 1)) % group->slot_count;
+    ret_holders[0] = rig_host_of_node(rig, group->slots[one].node);
+    ret_holders[1] = rig_host_of_node(rig, group->slots[other].node);
+    rig_say(rig, "%s and %s", ret_holders[0]->name, ret_holders[1]->name);
+    return true;
 }

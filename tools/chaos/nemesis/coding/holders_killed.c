@@ -13,12 +13,10 @@ static bool prepare(struct rig *rig)
 
 static bool shows_degraded_group(struct rig *rig, void *unused)
 {
-    struct catena_cluster *cluster = rig_ask(rig);
-    bool is_shown = cluster != NULL && cluster->coding != NULL &&
-                    cluster->coding->groups_degraded > 0 && cluster->coding->margin < RIG_CODING_M;
+    const struct catena_cluster *cluster = rig_ask(rig);
     (void)unused;
-    catena_cluster_free(cluster);
-    return is_shown;
+    return cluster != NULL && cluster->coding != NULL && cluster->coding->groups_degraded > 0 &&
+           cluster->coding->margin < RIG_CODING_M;
 }
 
 static void run(struct rig *rig)

@@ -55,12 +55,9 @@ static void convert_until_written(struct rig *rig, struct catena_shape shape)
 
 static bool is_rebuilding(struct rig *rig, void *unused)
 {
-    struct catena_cluster *cluster = rig_ask(rig);
-    bool is_shown =
-        cluster != NULL && cluster->coding != NULL && cluster->coding->slots_rebuilding > 0;
+    const struct catena_cluster *cluster = rig_ask(rig);
     (void)unused;
-    catena_cluster_free(cluster);
-    return is_shown;
+    return cluster != NULL && cluster->coding != NULL && cluster->coding->slots_rebuilding > 0;
 }
 
 static void enter_step(struct rig *rig)

@@ -29,11 +29,9 @@ static void run(struct rig *rig)
 
 static bool has_alarm(struct rig *rig, void *unused)
 {
-    struct catena_cluster *cluster = rig_ask(rig);
-    bool is_raised = cluster != NULL && cluster->alarms[0] != '\0';
+    const struct catena_cluster *cluster = rig_ask(rig);
     (void)unused;
-    catena_cluster_free(cluster);
-    return is_raised;
+    return cluster != NULL && cluster->alarms[0] != '\0';
 }
 
 static bool is_listed_as_lost(struct rig *rig, void *unused)
@@ -79,7 +77,7 @@ static bool is_refilled(struct rig *rig, void *node)
 
 static bool has_whole_chains(struct rig *rig, void *unused)
 {
-    struct catena_cluster *cluster = rig_ask(rig);
+    const struct catena_cluster *cluster = rig_ask(rig);
     bool are_whole = cluster != NULL && cluster->chain_count > 0;
     (void)unused;
     for (size_t i = 0; are_whole && i < cluster->chain_count; i++) {
@@ -87,7 +85,6 @@ static bool has_whole_chains(struct rig *rig, void *unused)
         are_whole = chain->member_count == RIG_REPLICAS &&
                     strcmp(chain->members[RIG_REPLICAS - 1].role, "joiner") != 0;
     }
-    catena_cluster_free(cluster);
     return are_whole;
 }
 

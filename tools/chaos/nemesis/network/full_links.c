@@ -79,11 +79,10 @@ static void allow_rebalancing(struct rig *rig, bool is_allowed)
 /* Every eviction and every resync begins an epoch, however briefly it lasts. */
 static bool count_epochs(struct rig *rig, void *ret_epochs)
 {
-    struct catena_cluster *cluster = rig_ask(rig);
+    const struct catena_cluster *cluster = rig_ask(rig);
     uint64_t epochs = 0;
     for (size_t i = 0; cluster != NULL && i < cluster->chain_count; i++)
         epochs += cluster->chains[i].epoch;
-    catena_cluster_free(cluster);
     *(uint64_t *)ret_epochs = epochs;
     return epochs != 0;
 }
@@ -92,10 +91,9 @@ static bool is_at_rest(struct rig *rig, void *ret_epochs)
 {
     struct text why;
     text_init(&why);
-    struct catena_cluster *cluster = rig_ask(rig);
+    const struct catena_cluster *cluster = rig_ask(rig);
     bool is_resting = cluster != NULL && !cluster->moves.is_on && cluster->moves.under_way == 0 &&
                       rig_is_split_done(rig, NULL) && rig_is_whole(rig, &why);
-    catena_cluster_free(cluster);
     text_release(&why);
     return is_resting && count_epochs(rig, ret_epochs);
 }

@@ -166,11 +166,9 @@ static void run(struct rig *rig)
 
 static bool status_tells(struct rig *rig, void *unused)
 {
-    struct catena_cluster *cluster = rig_ask(rig);
-    bool is_told = cluster != NULL && strstr(cluster->alarms, "catena admin recover") != NULL;
+    const struct catena_cluster *cluster = rig_ask(rig);
     (void)unused;
-    catena_cluster_free(cluster);
-    return is_told;
+    return cluster != NULL && strstr(cluster->alarms, "catena admin recover") != NULL;
 }
 
 static bool is_recovered(struct rig *rig, const struct probe *lost)
@@ -185,11 +183,10 @@ static bool is_recovered(struct rig *rig, const struct probe *lost)
 /* Every replica is back, and so has a copy to recover, before the operator begins. */
 static bool are_all_back(struct rig *rig, void *unused)
 {
-    struct catena_cluster *cluster = rig_ask(rig);
+    const struct catena_cluster *cluster = rig_ask(rig);
     bool are_back = cluster != NULL && cluster->node_count == rig->nodes;
     for (size_t i = 0; are_back && i < cluster->node_count; i++)
         are_back = strcmp(cluster->nodes[i].state, "alive") == 0;
-    catena_cluster_free(cluster);
     return are_back && status_tells(rig, unused);
 }
 

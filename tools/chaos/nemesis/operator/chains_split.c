@@ -5,12 +5,8 @@ enum { CHAINS_MOST = 4 * RIG_CHAINS, LIMIT_US = 60000000, PAIR_US = 10000000 };
 /* How many there are; 0: nobody says. */
 static size_t count_chains(struct rig *rig)
 {
-    struct catena_cluster *cluster = NULL;
-    if (catena_cluster_get(rig->client, &cluster) != CATENA_OK)
-        return 0;
-    size_t count = cluster->chain_count;
-    catena_cluster_free(cluster);
-    return count;
+    const struct catena_cluster *cluster = rig_ask(rig);
+    return cluster == NULL ? 0 : cluster->chain_count;
 }
 
 static bool order(struct rig *rig, void *ret_wanted)
