@@ -3,7 +3,6 @@
  *
  * A wait until some time names it by the wrong clock, and the kernel has the right one: so it is
  * translated. Durations are left as they are. */
-#include <dlfcn.h>
 #include <fcntl.h>
 #include <pthread.h>
 #include <stdbool.h>
@@ -17,16 +16,16 @@
 enum { MILLION = 1000000, YEAR_2001_S = 1000000000 };
 
 static int (*real_clock_gettime)(clockid_t, struct timespec *);
-static int (*real_timedwait)(pthread_cond_t *, pthread_mutex_t *, const struct timespec *);
-static int (*real_clockwait)(pthread_cond_t *, pthread_mutex_t *, clockid_t,
-                             const struct timespec *);
+static int (*real_pthread_cond_timedwait)(pthread_cond_t *, pthread_mutex_t *,
+                                          const struct timespec *);
+static int (*real_pthread_cond_clockwait)(pthread_cond_t *, pthread_mutex_t *, clockid_t,
+                                          const struct timespec *);
 
-/* Others may ask for the time before this library's turn has come. */
-static void find(void)
+__attribute__((constructor)) static void start(void)
 {
-    *(void **)&real_clock_gettime = dlsym(RTLD_NEXT, "clock_gettime");
-    *(void **)&real_timedwait = dlsym(RTLD_NEXT, "pthread_cond_timedwait");
-    *(void **)&real_clockwait = dlsym(RTLD_NEXT, "pthread_cond_clockwait");
+    (void)REAL(clock_gettime);
+    (void)REAL(pthread_cond_timedwait);
+    (void)REAL(pthread_cond_clockwait);
 }
 
 static bool is_wall(clockid_t id)
@@ -48,7 +47,7 @@ static long long ahead_us(clockid_t id)
         return atomic_load_explicit(&layer_control->clock.wall_ahead_us, memory_order_relaxed);
     if (!is_steady(id) ||
         atomic_load_explicit(&layer_control->clock.edits, memory_order_relaxed) == 0 ||
-        real_clock_gettime(CLOCK_MONOTONIC, &now) != 0)
+        REAL(clock_gettime)(CLOCK_MONOTONIC, &now) != 0)
         return 0;
     return clock_control_ahead(&layer_control->clock,
                                (long long)now.tv_sec * MILLION + now.tv_nsec / 1000);
@@ -65,9 +64,7 @@ static struct timespec shift(const struct timespec *time, long long us)
 
 LAYER int clock_gettime(clockid_t id, struct timespec *ret_now)
 {
-    if (real_clock_gettime == NULL)
-        find();
-    int result = real_clock_gettime(id, ret_now);
+    int result = REAL(clock_gettime)(id, ret_now);
     long long us = result == 0 ? ahead_us(id) : 0;
     if (us != 0)
         *ret_now = shift(ret_now, us);
@@ -97,18 +94,14 @@ LAYER int pthread_cond_timedwait(pthread_cond_t *restrict condition,
                                  pthread_mutex_t *restrict mutex,
                                  const struct timespec *restrict until)
 {
-    if (real_timedwait == NULL)
-        find();
     clockid_t id = until->tv_sec > YEAR_2001_S ? CLOCK_REALTIME : CLOCK_MONOTONIC;
     struct timespec true_until = shift(until, -ahead_us(id));
-    return real_timedwait(condition, mutex, &true_until);
+    return REAL(pthread_cond_timedwait)(condition, mutex, &true_until);
 }
 
 LAYER int pthread_cond_clockwait(pthread_cond_t *condition, pthread_mutex_t *mutex, clockid_t id,
                                  const struct timespec *until)
 {
-    if (real_clockwait == NULL)
-        find();
     struct timespec true_until = shift(until, -ahead_us(id));
-    return real_clockwait(condition, mutex, id, &true_until);
+    return REAL(pthread_cond_clockwait)(condition, mutex, id, &true_until);
 }
