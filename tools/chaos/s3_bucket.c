@@ -21,6 +21,19 @@ static bool is_ok(const struct s3 *s3, enum http_outcome outcome)
     return outcome == HTTP_ANSWERED && s3->answer.status >= 200 && s3->answer.status < 300;
 }
 
+/* A listing of what is below the prefix. `before` and `after` are the rest of the query. */
+static enum http_outcome list(struct s3 *s3, const char *before, const char *after)
+{
+    struct text query = {0};
+    text_append(&query, "%sprefix=", before);
+    gw_uri_encode(&query, slice_of_text(s3->target->prefix), false);
+    text_append(&query, "%s", after);
+    struct s3_request request = {.method = "GET", .query = text_cstr(&query)};
+    enum http_outcome outcome = s3_do(s3, &request);
+    text_release(&query);
+    return outcome;
+}
+
 bool s3_bucket_make(struct s3 *s3, struct text *why)
 {
     struct text body;
@@ -40,13 +53,7 @@ bool s3_bucket_make(struct s3 *s3, struct text *why)
 
 bool s3_bucket_check(struct s3 *s3, struct text *why)
 {
-    struct text query;
-    text_init(&query);
-    text_append(&query, "list-type=2&max-keys=1&prefix=");
-    gw_uri_encode(&query, slice_of_text(s3->target->prefix), false);
-    struct s3_request request = {.method = "GET", .query = text_cstr(&query)};
-    enum http_outcome outcome = s3_do(s3, &request);
-    text_release(&query);
+    enum http_outcome outcome = list(s3, "list-type=2&max-keys=1&", "");
     if (!is_ok(s3, outcome))
         return complain(s3, outcome, "the bucket cannot be listed", why);
     if (strstr(text_cstr(&s3->answer.body), "<Key>") == NULL)
@@ -107,16 +114,10 @@ static bool knows_if_match(struct s3 *s3, struct text *notes)
 
 static bool knows_lists(struct s3 *s3, struct text *notes)
 {
-    struct text query;
-    text_init(&query);
-    text_append(&query, "list-type=2&max-keys=10&prefix=");
-    gw_uri_encode(&query, slice_of_text(s3->target->prefix), false);
-    struct s3_request request = {.method = "GET", .query = text_cstr(&query)};
-    enum http_outcome outcome = s3_do(s3, &request);
+    enum http_outcome outcome = list(s3, "list-type=2&max-keys=10&", "");
     bool is_known = is_ok(s3, outcome) && strstr(text_cstr(&s3->answer.body), "<Key>") != NULL;
     if (!is_known)
         text_append(notes, "This server does not list what was just written.\n");
-    text_release(&query);
     return is_known;
 }
 
@@ -167,11 +168,7 @@ static int abort_uploads(struct s3 *s3)
     text_init(&query);
     text_init(&key);
     text_init(&id);
-    text_append(&query, "prefix=");
-    gw_uri_encode(&query, slice_of_text(s3->target->prefix), false);
-    text_append(&query, "&uploads=");
-    struct s3_request request = {.method = "GET", .query = text_cstr(&query)};
-    if (!is_ok(s3, s3_do(s3, &request)))
+    if (!is_ok(s3, list(s3, "", "&uploads=")))
         count = -1;
     struct text answer = s3->answer.body; /* the next requests need a new one */
     text_init(&s3->answer.body);
