@@ -92,8 +92,7 @@ static void take_history(struct campaign *campaign, const char *dir, struct text
         report_sentence(&verdict, &faults, line);
         coverage_merge(&campaign->reached, &verdict.coverage);
         campaign->faults += faults.count;
-        for (uint32_t i = 0; i < verdict.groups_count; i++)
-            campaign->operations += verdict.groups[i].operations;
+        campaign->operations += verdict.operations;
         for (uint32_t i = 0; i < faults.omissions_count; i++)
             faults_add_omission(&campaign->total, &faults.omissions[i]);
         verdict_release(&verdict);

@@ -48,24 +48,29 @@ bool chaos_read_history(const char *path, struct book *book, struct faults *faul
     return is_read;
 }
 
-int chaos_conclude(const struct place *place, const struct verdict *verdict,
-                   const struct faults *faults)
+int chaos_conclude(const struct place *place, struct book *book, const struct faults *faults,
+                   const char *trouble, uint64_t rows)
 {
+    struct verdict verdict;
     struct text text = {0};
-    report_text(verdict, faults, &text);
+    verdict_make(&verdict, book, faults, trouble);
+    verdict.rows = rows;
+    report_text(&verdict, faults, &text);
     (void)printf("%s\n", text_cstr(&text));
     (void)place_write(place, "report.txt", &text);
     text_clear(&text);
-    report_html(verdict, faults, &text);
+    report_html(&verdict, faults, &text);
     (void)place_write(place, "report.html", &text);
     text_clear(&text);
-    report_json(verdict, faults, &text);
+    report_json(&verdict, faults, &text);
     (void)place_write(place, "report.json", &text);
     text_clear(&text);
-    report_sentence(verdict, faults, &text);
+    report_sentence(&verdict, faults, &text);
     (void)printf("%s\nReport and history: %s\n", text_cstr(&text), place->dir);
+    int status = verdict_is_good(&verdict) ? RUN_GOOD : RUN_BAD;
     text_release(&text);
-    return verdict_is_good(verdict) ? RUN_GOOD : RUN_BAD;
+    verdict_release(&verdict);
+    return status;
 }
 
 uint64_t chaos_seed(uint64_t asked)

@@ -15,9 +15,10 @@ bool chaos_parse(const struct args_spec *spec, int argc, char *const *argv, stru
 void chaos_say(const char *format, ...) __attribute__((format(printf, 1, 2)));
 /* Replaces the contents of the book and the faults. False: it has said why not. */
 bool chaos_read_history(const char *path, struct book *book, struct faults *faults);
-/* Prints the report of a run, and writes it into the run's directory. Exit status: see run.h. */
-int chaos_conclude(const struct place *place, const struct verdict *verdict,
-                   const struct faults *faults);
+/* Judges a run, prints the report, and writes it into the run's directory. `trouble` and `rows`:
+ * see verdict.h. Exit status: see run.h. */
+int chaos_conclude(const struct place *place, struct book *book, const struct faults *faults,
+                   const char *trouble, uint64_t rows);
 /* The seed that was asked for, or for 0 a random one that is short enough to type. */
 uint64_t chaos_seed(uint64_t asked);
 

@@ -266,17 +266,11 @@ static int judge(struct run *run)
     struct faults faults = {0};
     int status = RUN_IMPOSSIBLE;
     book_init(&book);
-    if (!read_history(run, &book, &faults))
-        goto out;
-    uint64_t rows = inspect(run, &book, &faults);
-    if (!read_history(run, &book, &faults))
-        goto out;
-    struct verdict verdict;
-    verdict_make(&verdict, &book, &faults, "");
-    verdict.rows = rows;
-    status = chaos_conclude(&run->place, &verdict, &faults);
-    verdict_release(&verdict);
-out:
+    if (read_history(run, &book, &faults)) {
+        uint64_t rows = inspect(run, &book, &faults);
+        if (read_history(run, &book, &faults))
+            status = chaos_conclude(&run->place, &book, &faults, "", rows);
+    }
     faults_release(&faults);
     book_release(&book);
     return status;

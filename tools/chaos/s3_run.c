@@ -149,15 +149,6 @@ static void read_again(struct s3_run *run, const struct book *book)
                     run->trouble.length > 0 ? "\n" : "");
 }
 
-static int judge(const struct s3_run *run, struct book *book, const struct faults *faults)
-{
-    struct verdict verdict;
-    verdict_make(&verdict, book, faults, text_cstr(&run->trouble));
-    int status = chaos_conclude(&run->place, &verdict, faults);
-    verdict_release(&verdict);
-    return status;
-}
-
 static int load_and_judge(struct s3_run *run, const char *history)
 {
     struct book book;
@@ -184,7 +175,7 @@ static int load_and_judge(struct s3_run *run, const char *history)
     else if (run->options->hook[0] != '\0' && run->done == 0)
         chaos_say("catena-chaos: no fault was made to its end: there is no verdict");
     else if (!run->is_hook_broken && chaos_read_history(history, &book, &faults))
-        status = judge(run, &book, &faults);
+        status = chaos_conclude(&run->place, &book, &faults, text_cstr(&run->trouble), 0);
     faults_release(&faults);
     book_release(&book);
     text_release(&left);

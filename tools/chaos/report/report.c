@@ -49,10 +49,8 @@ bool report_omissions(const struct faults *faults, bool is_skipped, struct text 
 
 void report_sentence(const struct verdict *verdict, const struct faults *faults, struct text *out)
 {
-    unsigned long long operations = 0;
+    unsigned long long operations = verdict->operations;
     struct text skipped;
-    for (uint32_t i = 0; i < verdict->groups_count; i++)
-        operations += verdict->groups[i].operations;
     text_init(&skipped);
     bool is_incomplete = report_omissions(faults, true, &skipped);
     if (verdict_is_good(verdict))

@@ -71,9 +71,7 @@ static void append_coverage(const struct coverage *coverage, struct text *out)
 void report_json(const struct verdict *verdict, const struct faults *faults, struct text *out)
 {
     struct text sentence;
-    unsigned long long operations = 0;
-    for (uint32_t i = 0; i < verdict->groups_count; i++)
-        operations += verdict->groups[i].operations;
+    unsigned long long operations = verdict->operations;
     text_init(&sentence);
     report_sentence(verdict, faults, &sentence);
     append_string(out, "{\"sentence\":", text_cstr(&sentence));

@@ -256,8 +256,10 @@ void verdict_make(struct verdict *verdict, struct book *book, const struct fault
     take_findings(verdict, faults);
     for (uint32_t i = 0; i < book->logs_count; i++)
         judge_transactions(verdict, &book->logs[i], faults);
-    for (uint32_t g = 0; g < verdict->groups_count; g++)
+    for (uint32_t g = 0; g < verdict->groups_count; g++) {
+        verdict->operations += verdict->groups[g].operations;
         measure_group(verdict, faults, g);
+    }
     for (uint32_t i = 0; i < faults->count; i++)
         measure(verdict, book, faults, i);
     events_count(book, faults, &verdict->coverage);

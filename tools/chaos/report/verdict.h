@@ -36,6 +36,7 @@ struct verdict {
     const struct book *book; /* that was judged; the caller's */
     struct verdict_group groups[VERDICT_GROUPS];
     uint32_t groups_count;
+    uint64_t operations;            /* of all groups */
     uint32_t faults_of[JUDGEMENTS]; /* keys by judgement */
     uint64_t rows;                  /* compared between replicas; 0: they were not */
     struct outage *outages;         /* one for each fault */
