@@ -8,6 +8,7 @@
 #include <netinet/tcp.h>
 #include <poll.h>
 #include <pthread.h>
+#include <stdatomic.h>
 #include <string.h>
 #include <sys/eventfd.h>
 #include <sys/socket.h>
@@ -42,7 +43,7 @@ struct proxy {
     pthread_t thread;
     pthread_mutex_t lock;
     enum link_state links[HOSTS_MAX + 1][HOSTS_MAX + 1];
-    bool is_stopping;
+    atomic_bool is_stopping;
     int wake;
     uint32_t hosts;
     int listeners[HOSTS_MAX];
@@ -225,14 +226,9 @@ static void *proxy_main(void *context)
 {
     struct proxy *proxy = context;
     static struct pollfd watched[WATCHED_MAX];
-    for (;;) {
-        (void)pthread_mutex_lock(&proxy->lock);
-        bool is_stopping = proxy->is_stopping;
-        (void)pthread_mutex_unlock(&proxy->lock);
-        if (is_stopping)
-            return NULL;
+    while (!atomic_load(&proxy->is_stopping))
         turn(proxy, watched);
-    }
+    return NULL;
 }
 
 struct proxy *proxy_open(struct network *network, struct text *why)
@@ -267,9 +263,7 @@ void proxy_close(struct proxy *proxy)
 {
     if (proxy == NULL)
         return;
-    (void)pthread_mutex_lock(&proxy->lock);
-    proxy->is_stopping = true;
-    (void)pthread_mutex_unlock(&proxy->lock);
+    atomic_store(&proxy->is_stopping, true);
     wake(proxy);
     (void)pthread_join(proxy->thread, NULL);
     while (proxy->count > 0)
