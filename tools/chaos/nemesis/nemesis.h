@@ -8,7 +8,6 @@
 #include "tools/chaos/rig/rig.h"
 
 enum nemesis_needs {
-    NEEDS_NOTHING = 0,
     NEEDS_NAMESPACES = 1, /* what a proxy cannot do: losing single packets */
     NEEDS_SMALL_DISK = 2, /* a file system of its own for one node */
     NEEDS_LAYER = 4,      /* layer_disk.c under the daemons */

@@ -33,6 +33,5 @@ const struct nemesis nemesis_disks_swapped = {
     .write_ms = 6000,
     .whole_ms = 30000,
     .lasts_ms = 4500,
-    .needs = NEEDS_NOTHING,
     .run = run,
 };

@@ -24,6 +24,5 @@ const struct nemesis nemesis_host_flaps = {
     .write_ms = 3000,
     .whole_ms = 40000,
     .lasts_ms = 14000,
-    .needs = NEEDS_NOTHING,
     .run = run,
 };

@@ -23,6 +23,5 @@ const struct nemesis nemesis_kill_all = {
     .write_ms = 6000,
     .whole_ms = 30000,
     .lasts_ms = 3000,
-    .needs = NEEDS_NOTHING,
     .run = run,
 };

@@ -22,6 +22,5 @@ const struct nemesis nemesis_kill_cascade = {
     .write_ms = 6000,
     .whole_ms = 30000,
     .lasts_ms = 6000,
-    .needs = NEEDS_NOTHING,
     .run = run,
 };

@@ -28,6 +28,5 @@ const struct nemesis nemesis_kill_leader_and_node = {
     .write_ms = 2500,
     .whole_ms = 20000,
     .lasts_ms = 3500,
-    .needs = NEEDS_NOTHING,
     .run = run,
 };

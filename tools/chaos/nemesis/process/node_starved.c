@@ -23,6 +23,5 @@ const struct nemesis nemesis_node_starved = {
     .write_ms = 2500,
     .whole_ms = 20000,
     .lasts_ms = 6500,
-    .needs = NEEDS_NOTHING,
     .run = run,
 };
