@@ -40,27 +40,6 @@ enum { LANES = 8, BLOCK_BYTES = 16, STRIDE_BYTES = 4 * BLOCK_BYTES };
 static uint64_t tables[GW_CHECKSUM_CRC64NVME + 1][LANES][256];
 static pthread_once_t tables_once = PTHREAD_ONCE_INIT;
 
-/* tables[k][i][b]: what byte b does to the remainder when i more bytes follow it. */
-static void make_folds(void);
-static void make_tables(void)
-{
-    make_folds();
-    for (unsigned kind = GW_CHECKSUM_CRC32; kind <= GW_CHECKSUM_CRC64NVME; kind++) {
-        for (unsigned byte = 0; byte < 256; byte++) {
-            uint64_t crc = byte;
-            for (unsigned bit = 0; bit < 8; bit++)
-                crc = (crc & 1) != 0 ? crc >> 1 ^ kinds[kind].polynomial : crc >> 1;
-            tables[kind][0][byte] = crc;
-        }
-        for (unsigned lane = 1; lane < LANES; lane++) {
-            for (unsigned byte = 0; byte < 256; byte++) {
-                uint64_t crc = tables[kind][lane - 1][byte];
-                tables[kind][lane][byte] = crc >> 8 ^ tables[kind][0][crc & 255];
-            }
-        }
-    }
-}
-
 /* ---- by carry-less multiplication: every object has a CRC, unless its client wants another ----
  * Sixteen bytes are a polynomial that stands for all before them. It moves up by some distance when
  * each half is multiplied by what its place is worth there, modulo the CRC's polynomial (Gopal et
@@ -94,11 +73,6 @@ static void make_folds(void)
         by_a_block[kind] = factors(kind, BLOCK_BYTES);
         by_a_stride[kind] = factors(kind, STRIDE_BYTES);
     }
-}
-
-static bool can_fold(void)
-{
-    return __builtin_cpu_supports("pclmul") != 0;
 }
 
 static __m128i block_at(const uint8_t *bytes, size_t index)
@@ -137,35 +111,39 @@ __attribute__((target("pclmul"))) static void fold(enum gw_checksum_kind kind, u
     *bytes = slice_of(cursor, rest);
 }
 
-#else
-
-static void make_folds(void)
-{
-}
-
-static bool can_fold(void)
-{
-    return false;
-}
-
-static void fold(enum gw_checksum_kind kind, uint64_t crc, struct slice *bytes,
-                 uint8_t block[BLOCK_BYTES])
-{
-    (void)kind;
-    (void)crc;
-    (void)bytes;
-    (void)block;
-}
-
 #endif
+
+/* tables[k][i][b]: what byte b does to the remainder when i more bytes follow it. */
+static void make_tables(void)
+{
+#if defined(__x86_64__)
+    make_folds();
+#endif
+    for (unsigned kind = GW_CHECKSUM_CRC32; kind <= GW_CHECKSUM_CRC64NVME; kind++) {
+        for (unsigned byte = 0; byte < 256; byte++) {
+            uint64_t crc = byte;
+            for (unsigned bit = 0; bit < 8; bit++)
+                crc = (crc & 1) != 0 ? crc >> 1 ^ kinds[kind].polynomial : crc >> 1;
+            tables[kind][0][byte] = crc;
+        }
+        for (unsigned lane = 1; lane < LANES; lane++) {
+            for (unsigned byte = 0; byte < 256; byte++) {
+                uint64_t crc = tables[kind][lane - 1][byte];
+                tables[kind][lane][byte] = crc >> 8 ^ tables[kind][0][crc & 255];
+            }
+        }
+    }
+}
 
 static uint64_t crc_update(enum gw_checksum_kind kind, uint64_t crc, struct slice bytes)
 {
-    uint8_t block[BLOCK_BYTES];
-    if (bytes.length >= STRIDE_BYTES && can_fold()) {
+#if defined(__x86_64__)
+    if (bytes.length >= STRIDE_BYTES && __builtin_cpu_supports("pclmul") != 0) {
+        uint8_t block[BLOCK_BYTES];
         fold(kind, crc, &bytes, block);
         crc = crc_update(kind, 0, slice_of(block, sizeof block));
     }
+#endif
     uint64_t(*const table)[256] = tables[kind];
     const uint8_t *cursor = bytes.data;
     size_t rest = bytes.length;
@@ -193,27 +171,7 @@ static void fetch_methods(void)
     digests[GW_CHECKSUM_SHA512] = EVP_MD_fetch(NULL, "SHA512", NULL);
 }
 
-static void begin_digest(EVP_MD_CTX *context, enum gw_checksum_kind kind)
-{
-    pthread_once(&methods_once, fetch_methods);
-    if (context == NULL || digests[kind] == NULL ||
-        EVP_DigestInit_ex2(context, digests[kind], NULL) != 1)
-        abort(); /* only without memory, or with an OpenSSL that lacks the digest */
-}
-
-static void add_to_digest(EVP_MD_CTX *context, const void *bytes, size_t length)
-{
-    if (EVP_DigestUpdate(context, bytes, length) != 1)
-        abort();
-}
-
-static void end_digest(EVP_MD_CTX *context, uint8_t *value)
-{
-    if (EVP_DigestFinal_ex(context, value, NULL) != 1)
-        abort();
-}
-
-static bool is_crc(enum gw_checksum_kind kind)
+bool gw_checksum_is_linear(enum gw_checksum_kind kind)
 {
     return kind >= GW_CHECKSUM_CRC32 && kind <= GW_CHECKSUM_CRC64NVME;
 }
@@ -227,7 +185,7 @@ struct gw_checksum *gw_checksum_new(enum gw_checksum_kind kind)
 {
     struct gw_checksum *sum = gw_zalloc(sizeof *sum);
     sum->kind = kind;
-    if (is_crc(kind)) {
+    if (gw_checksum_is_linear(kind)) {
         pthread_once(&tables_once, make_tables);
         sum->crc = kind == GW_CHECKSUM_CRC64NVME ? UINT64_MAX : UINT32_MAX;
     } else if (is_xxhash(kind)) {
@@ -235,32 +193,40 @@ struct gw_checksum *gw_checksum_new(enum gw_checksum_kind kind)
                                     : kind == GW_CHECKSUM_XXHASH3 ? HASH_XXH3_64
                                                                   : HASH_XXH3_128);
     } else {
+        pthread_once(&methods_once, fetch_methods);
         sum->digest = EVP_MD_CTX_new();
-        begin_digest(sum->digest, kind);
+        if (sum->digest == NULL || digests[kind] == NULL ||
+            EVP_DigestInit_ex2(sum->digest, digests[kind], NULL) != 1)
+            abort(); /* only without memory, or with an OpenSSL that lacks the digest */
     }
     return sum;
 }
 
 void gw_checksum_update(struct gw_checksum *sum, struct slice bytes)
 {
-    if (is_crc(sum->kind))
+    if (gw_checksum_is_linear(sum->kind))
         sum->crc = crc_update(sum->kind, sum->crc, bytes);
     else if (is_xxhash(sum->kind))
         hash_stream_update(sum->hash, bytes);
-    else
-        add_to_digest(sum->digest, bytes.data, bytes.length);
+    else if (EVP_DigestUpdate(sum->digest, bytes.data, bytes.length) != 1)
+        abort();
+}
+
+static void store(uint64_t crc, uint8_t *value, size_t bytes)
+{
+    for (size_t i = 0; i < bytes; i++)
+        value[i] = (uint8_t)(crc >> (8 * (bytes - 1 - i)));
 }
 
 size_t gw_checksum_final(struct gw_checksum *sum, uint8_t value[GW_CHECKSUM_BYTES_MAX])
 {
     size_t bytes = kinds[sum->kind].bytes;
-    if (is_xxhash(sum->kind))
+    if (gw_checksum_is_linear(sum->kind))
+        store(~sum->crc, value, bytes);
+    else if (is_xxhash(sum->kind))
         (void)hash_stream_value(sum->hash, value);
-    else if (!is_crc(sum->kind))
-        end_digest(sum->digest, value);
-    else
-        for (size_t i = 0; i < bytes; i++)
-            value[i] = (uint8_t)(~sum->crc >> (8 * (bytes - 1 - i)));
+    else if (EVP_DigestFinal_ex(sum->digest, value, NULL) != 1)
+        abort();
     return bytes;
 }
 
@@ -320,11 +286,6 @@ char *gw_checksum_element(enum gw_checksum_kind kind, char *name)
 
 /* ---- combining ---- */
 
-bool gw_checksum_is_linear(enum gw_checksum_kind kind)
-{
-    return is_crc(kind);
-}
-
 static uint64_t load(const uint8_t *value, size_t bytes)
 {
     uint64_t crc = 0;
@@ -359,6 +320,5 @@ void gw_checksum_combine(enum gw_checksum_kind kind, uint8_t first[GW_CHECKSUM_B
         power = multiply(power, power, one, polynomial);
     }
     uint64_t crc = multiply(shift, load(first, bytes), one, polynomial) ^ load(second, bytes);
-    for (size_t i = 0; i < bytes; i++)
-        first[i] = (uint8_t)(crc >> (8 * (bytes - 1 - i)));
+    store(crc, first, bytes);
 }
