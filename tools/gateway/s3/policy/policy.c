@@ -36,16 +36,15 @@ static bool is_fixed_identity(const char *text)
 }
 
 /* True if only a few addresses, or only access keys, can meet the condition. */
-static bool excludes_the_public(struct gw_policy_operator op, const cJSON *condition)
+static bool excludes_the_public(const struct gw_policy_condition *condition)
 {
+    const struct gw_policy_operator op = condition->op;
     const cJSON *item = NULL;
-    unsigned traits = 0;
     bool is_address = op.comparison == GW_BY_ADDRESS;
-    (void)gw_policy_key_traits(condition->string, &traits);
     if (op.is_negated || op.if_exists || op.comparison == GW_BY_ABSENCE ||
-        (!is_address && (traits & GW_KEY_IDENTITY) == 0))
+        (!is_address && (condition->traits & GW_KEY_IDENTITY) == 0))
         return false;
-    while ((item = gw_policy_next(condition, item)) != NULL) {
+    while ((item = gw_policy_next(condition->values, item)) != NULL) {
         if (!cJSON_IsString(item) ||
             !(is_address ? is_narrow_range : is_fixed_identity)(item->valuestring))
             return false;
@@ -53,27 +52,13 @@ static bool excludes_the_public(struct gw_policy_operator op, const cJSON *condi
     return true;
 }
 
-static bool is_for_few(const cJSON *conditions)
-{
-    const cJSON *group = NULL;
-    const cJSON *condition = NULL;
-    cJSON_ArrayForEach(group, conditions)
-    {
-        struct gw_policy_operator op = {0};
-        (void)gw_policy_operator(group->string, &op);
-        cJSON_ArrayForEach(condition, group)
-        {
-            if (excludes_the_public(op, condition))
-                return true;
-        }
-    }
-    return false;
-}
-
 static bool is_public(const struct gw_policy *policy, const cJSON *statement)
 {
-    return !gw_policy_denies(statement) && gw_policy_is_for_everybody(policy, statement) &&
-           !is_for_few(cJSON_GetObjectItemCaseSensitive(statement, "Condition"));
+    struct gw_policy_condition condition = {0};
+    bool is_open = !gw_policy_denies(statement) && gw_policy_is_for_everybody(policy, statement);
+    while (is_open && gw_policy_next_condition(statement, &condition))
+        is_open = !excludes_the_public(&condition);
+    return is_open;
 }
 
 bool gw_policy_is_public(const struct gw_policy *policy)
@@ -159,7 +144,7 @@ static bool only_publishes_bucket(const struct gw_policy *policy, const cJSON *s
            (gw_policy_element(statement, "NotResource").is_negated ||
             !covers_resource(statement, question, NULL)) &&
            covers_resource(statement, &anonymous, name) &&
-           gw_statement_conditions_hold(statement, &anonymous);
+           gw_policy_conditions_hold(statement, &anonymous);
 }
 
 static const cJSON *find_among_all(const struct gw_policy *policy,
@@ -175,7 +160,7 @@ static const cJSON *find_among_all(const struct gw_policy *policy,
         if ((!is_denial && (allowing != NULL || !may_allow)) ||
             !gw_statement_concerns(policy, statement, question) ||
             !covers_resource(statement, question, name) ||
-            !gw_statement_conditions_hold(statement, question))
+            !gw_policy_conditions_hold(statement, question))
             continue;
         if (is_denial)
             return statement;

@@ -183,12 +183,6 @@ static enum s3_error find_element(struct reading *reading, const cJSON *statemen
     return S3_OK;
 }
 
-static bool is_principal_kind_of_aws(const char *name)
-{
-    return strcmp(name, "Service") == 0 || strcmp(name, "Federated") == 0 ||
-           strcmp(name, "CanonicalUser") == 0;
-}
-
 /* The object has one member, "AWS". */
 static enum s3_error check_principal_kinds(struct reading *reading, const char *element,
                                            const cJSON *kinds)
@@ -197,7 +191,7 @@ static enum s3_error check_principal_kinds(struct reading *reading, const char *
     const cJSON *kind = NULL;
     cJSON_ArrayForEach(kind, kinds)
     {
-        if (is_principal_kind_of_aws(kind->string))
+        if (gw_is_one_of(kind->string, "Service|Federated|CanonicalUser"))
             return unsupported(reading, name_of(element, kind), why);
         if (kind != kinds->child || strcmp(kind->string, "AWS") != 0)
             return malformed(reading, name_of(element, kind), why);
@@ -583,17 +577,14 @@ static enum s3_error check_conditions(struct reading *reading, const cJSON *stat
 
 /* ---- statements ---- */
 
-/* Each member has one of the names, and is there once. */
+/* Each member has one of the names (gw_is_one_of), and is there once. */
 static enum s3_error check_members(struct reading *reading, const char *element,
-                                   const cJSON *object, const char *const *names, size_t count)
+                                   const cJSON *object, const char *names)
 {
     const cJSON *member = NULL;
     cJSON_ArrayForEach(member, object)
     {
-        bool is_known = false;
-        for (size_t i = 0; i < count; i++)
-            is_known = is_known || strcmp(member->string, names[i]) == 0;
-        if (!is_known)
+        if (!gw_is_one_of(member->string, names))
             return malformed(reading, name_of(element, member), "there is no such element.");
         if (cJSON_GetObjectItemCaseSensitive(object, member->string) != member)
             return malformed(reading, name_of(element, member), "this element is there twice.");
@@ -616,19 +607,16 @@ static bool can_apply(const cJSON *statement)
 
 static enum s3_error check_statement(struct reading *reading, const cJSON *statement)
 {
-    static const char *const names[] = {"Sid",          "Effect",      "Principal",
-                                        "NotPrincipal", "Action",      "NotAction",
-                                        "Resource",     "NotResource", "Condition"};
+    static const char names[] =
+        "Sid|Effect|Principal|NotPrincipal|Action|NotAction|Resource|NotResource|Condition";
     if (!cJSON_IsObject(statement))
         return malformed(reading, whole("Statement", statement),
                          "it has to be an object, or a list of them.");
-    enum s3_error error =
-        check_members(reading, "Statement", statement, names, sizeof names / sizeof names[0]);
+    enum s3_error error = check_members(reading, "Statement", statement, names);
     if (error != S3_OK)
         return error;
     const cJSON *effect = cJSON_GetObjectItemCaseSensitive(statement, "Effect");
-    if (!cJSON_IsString(effect) ||
-        (strcmp(effect->valuestring, "Allow") != 0 && strcmp(effect->valuestring, "Deny") != 0))
+    if (!cJSON_IsString(effect) || !gw_is_one_of(effect->valuestring, "Allow|Deny"))
         return malformed(reading, whole("Effect", effect == NULL ? statement : effect),
                          "it has to be \"Allow\" or \"Deny\".");
     error = reading->policy->is_identity ? check_no_principal(reading, statement)
@@ -642,11 +630,9 @@ static enum s3_error check_statement(struct reading *reading, const cJSON *state
 
 static enum s3_error check(struct reading *reading, const cJSON *root)
 {
-    static const char *const names[] = {"Version", "Id", "Statement"};
     const cJSON *version = cJSON_GetObjectItemCaseSensitive(root, "Version");
     const cJSON *statement = gw_policy_next(reading->policy->statements, NULL);
-    enum s3_error error =
-        check_members(reading, "Policy", root, names, sizeof names / sizeof names[0]);
+    enum s3_error error = check_members(reading, "Policy", root, "Version|Id|Statement");
     if (error != S3_OK)
         return error;
     reading->allows_variables =

@@ -107,7 +107,7 @@ static bool conditions_hold(struct candidate *candidate, const struct gw_policy_
 {
     if (candidate->conditions == CONDITIONS_HOLD)
         return true;
-    bool holds = gw_statement_conditions_hold(candidate->statement, question);
+    bool holds = gw_policy_conditions_hold(candidate->statement, question);
     if (candidate->conditions == CONDITIONS_UNASKED)
         candidate->conditions = holds ? CONDITIONS_HOLD : CONDITIONS_FAIL;
     return holds;

@@ -87,10 +87,3 @@ const char *gw_statement_resource(const cJSON *item, const struct gw_policy_ques
         return NULL;
     return gw_policy_expand(pattern, question, true, scratch);
 }
-
-bool gw_statement_conditions_hold(const cJSON *statement, const struct gw_policy_question *question)
-{
-    const cJSON *conditions = cJSON_GetObjectItemCaseSensitive(statement, "Condition");
-    return conditions == NULL ||
-           gw_policy_conditions_hold(conditions, question, gw_policy_denies(statement));
-}

@@ -16,7 +16,5 @@ bool gw_statement_names_asker(const struct gw_policy *policy, const cJSON *state
  * must be empty. NULL: it matches nothing. */
 const char *gw_statement_resource(const cJSON *item, const struct gw_policy_question *question,
                                   struct text *scratch);
-bool gw_statement_conditions_hold(const cJSON *statement,
-                                  const struct gw_policy_question *question);
 
 #endif

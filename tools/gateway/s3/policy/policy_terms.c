@@ -1,5 +1,6 @@
 #include "tools/gateway/s3/policy/policy_terms.h"
 
+#include "tools/gateway/s3/policy/policy_elements.h"
 #include "tools/gateway/s3/policy/policy_keys.h"
 #include "tools/gateway/s3/policy/policy_pattern.h"
 #include "tools/gateway/s3/policy/policy_variables.h"
@@ -329,28 +330,23 @@ static bool does_hold(const struct test *test, const cJSON *wanted)
     return test->op.is_negated;
 }
 
-static bool is_met(struct test test, const cJSON *condition, bool is_denial)
-{
-    struct gw_policy_subject subject;
-    struct text scratch;
-    test.is_denial = is_denial;
-    (void)gw_policy_key_traits(condition->string, &test.traits);
-    if ((gw_input_places_for(gw_policy_key_input(test.traits), test.question->operation,
-                             test.question->action) &
-         GW_IN_UPLOAD) != 0)
-        return !is_denial;
-    text_init(&scratch);
-    look_up(&test, condition->string, &subject, &scratch);
-    bool does = does_hold(&test, condition);
-    text_release(&scratch);
-    return does;
-}
-
 bool gw_policy_condition_holds(const struct gw_policy_condition *condition,
                                const struct gw_policy_question *question, bool is_denial)
 {
-    return is_met((struct test){.question = question, .op = condition->op}, condition->values,
-                  is_denial);
+    struct test test = {.question = question, .op = condition->op, .is_denial = is_denial};
+    const char *key = condition->values->string;
+    struct gw_policy_subject subject;
+    struct text scratch;
+    (void)gw_policy_key_traits(key, &test.traits);
+    if ((gw_input_places_for(gw_policy_key_input(test.traits), question->operation,
+                             question->action) &
+         GW_IN_UPLOAD) != 0)
+        return !is_denial;
+    text_init(&scratch);
+    look_up(&test, key, &subject, &scratch);
+    bool does = does_hold(&test, condition->values);
+    text_release(&scratch);
+    return does;
 }
 
 bool gw_policy_next_condition(const cJSON *statement, struct gw_policy_condition *condition)
@@ -381,20 +377,19 @@ bool gw_policy_condition_has_variables(const struct gw_policy_condition *conditi
     return false;
 }
 
-bool gw_policy_conditions_hold(const cJSON *conditions, const struct gw_policy_question *question,
-                               bool is_denial)
+bool gw_policy_conditions_hold(const cJSON *statement, const struct gw_policy_question *question)
 {
-    const cJSON *group = NULL;
-    const cJSON *condition = NULL;
-    cJSON_ArrayForEach(group, conditions)
+    const cJSON *groups = cJSON_GetObjectItemCaseSensitive(statement, "Condition");
+    bool is_denial = groups != NULL && gw_policy_denies(statement);
+    struct gw_policy_condition condition = {0};
+    cJSON_ArrayForEach(condition.group, groups)
     {
-        struct test test = {.question = question};
-        (void)gw_policy_operator(group->string, &test.op);
+        (void)gw_policy_operator(condition.group->string, &condition.op);
         (void)gw_policy_spend(question->budget, OPERATOR_STEPS);
-        cJSON_ArrayForEach(condition, group)
+        cJSON_ArrayForEach(condition.values, condition.group)
         {
             if (!gw_policy_spend(question->budget, CONDITION_STEPS) ||
-                !is_met(test, condition, is_denial))
+                !gw_policy_condition_holds(&condition, question, is_denial))
                 return false;
         }
     }

@@ -73,9 +73,8 @@ bool gw_policy_condition_has_variables(const struct gw_policy_condition *conditi
 bool gw_policy_condition_holds(const struct gw_policy_condition *condition,
                                const struct gw_policy_question *question, bool is_denial);
 
-/* All conditions of a statement; NULL: there are none. Those about headers that only the creation
+/* All conditions of a statement, which may have none. Those about headers that only the creation
  * of an upload has were decided then: later a denial does not hold for them, and a grant does. */
-bool gw_policy_conditions_hold(const cJSON *conditions, const struct gw_policy_question *question,
-                               bool is_denial);
+bool gw_policy_conditions_hold(const cJSON *statement, const struct gw_policy_question *question);
 
 #endif
