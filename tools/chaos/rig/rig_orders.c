@@ -5,6 +5,7 @@
 #include "base/system/clock.h"
 #include "tools/chaos/host/command.h"
 #include "tools/chaos/rig/rig.h"
+#include "tools/shared/cluster_view.h"
 
 enum { PATIENCE_US = 120000000, TRY_US = 200000, DRAIN_IN_PAIR_US = 10000000, WORDS_MAX = 12 };
 
@@ -76,17 +77,11 @@ void rig_keep_status(struct rig *rig, const char *reason)
 bool rig_lists(struct rig *rig, const struct host *host, bool as_member)
 {
     const struct catena_cluster *cluster = rig_ask(rig);
-    bool is_member = false;
-    bool has_leader = false;
-    if (cluster == NULL)
+    if (cluster == NULL || !view_health(cluster).has_leader)
         return false;
-    for (size_t i = 0; i < cluster->master_count; i++) {
-        has_leader |= cluster->masters[i].is_leader;
-        is_member |= host->kind == HOST_MASTER && cluster->masters[i].master == host->id;
-    }
-    for (size_t i = 0; i < cluster->node_count; i++)
-        is_member |= host->kind == HOST_NODE && cluster->nodes[i].node == host->id;
-    return has_leader && is_member == as_member;
+    bool is_member = (host->kind == HOST_MASTER && view_master(cluster, host->id) != NULL) ||
+                     (host->kind == HOST_NODE && view_node(cluster, host->id) != NULL);
+    return is_member == as_member;
 }
 
 static bool drain(struct rig *rig, const struct host *node)

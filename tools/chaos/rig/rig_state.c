@@ -28,9 +28,7 @@ bool rig_is_split_done(struct rig *rig, void *unused)
 
 static bool chain_is_whole(const struct catena_chain *chain, struct text *why)
 {
-    size_t serving = 0;
-    for (size_t i = 0; i < chain->member_count; i++)
-        serving += strcmp(chain->members[i].role, "joiner") != 0;
+    size_t serving = view_serving_count(chain);
     if (serving == chain->replicas && serving == chain->member_count && !chain->is_frozen)
         return true;
     text_append(why, "chain %u has %zu of %u replicas", chain->chain, serving, chain->replicas);

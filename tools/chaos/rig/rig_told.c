@@ -5,8 +5,15 @@
 #include "base/system/clock.h"
 #include "base/text.h"
 #include "tools/chaos/rig/rig.h"
+#include "tools/shared/cluster_view.h"
 
 enum { TOLD_LIMIT_US = 10000000, TICK_US = 50000 };
+
+static bool is_node_silent(const struct catena_cluster *cluster, const struct host *host)
+{
+    const struct catena_node *node = view_node(cluster, host->node_id);
+    return node != NULL && !view_node_is_confirmed(node);
+}
 
 /* A master that does not answer, a node that is not alive or on whose disk a chain waits. */
 static bool is_away(const struct catena_cluster *cluster, const struct host *host)
@@ -18,11 +25,8 @@ static bool is_away(const struct catena_cluster *cluster, const struct host *hos
     }
     if (host->node_id == 0)
         return false;
-    for (size_t i = 0; i < cluster->node_count; i++) {
-        if (cluster->nodes[i].node == host->node_id &&
-            strcmp(cluster->nodes[i].state, "alive") != 0)
-            return true;
-    }
+    if (is_node_silent(cluster, host))
+        return true;
     (void)text_format(name, sizeof name, "node %u", host->node_id);
     for (size_t i = 0; i < cluster->trouble_count; i++) {
         if (strstr(cluster->troubles[i].why, name) != NULL)
@@ -95,15 +99,6 @@ static bool names_link(const struct rig *rig, const char *why, uint64_t lasted_u
     return false;
 }
 
-static bool has_leader(const struct catena_cluster *cluster)
-{
-    for (size_t i = 0; i < cluster->master_count; i++) {
-        if (cluster->masters[i].is_leader)
-            return true;
-    }
-    return false;
-}
-
 /* What status was seen to say while links were broken. */
 struct watch {
     uint64_t begun_us;
@@ -144,13 +139,11 @@ static void watch_look(struct rig *rig, struct watch *watch)
         watch->is_told |= names_link(rig, cluster->troubles[i].why, lasted_us);
     for (uint32_t i = 0; i < rig->servers; i++) {
         const struct host *host = &rig->hosts[i];
-        bool is_silent = host->master_id != 0 && is_away(cluster, host);
-        for (size_t n = 0; n < cluster->node_count; n++)
-            is_silent |= cluster->nodes[n].node == host->node_id &&
-                         strcmp(cluster->nodes[n].state, "alive") != 0;
+        bool is_silent =
+            (host->master_id != 0 && is_away(cluster, host)) || is_node_silent(cluster, host);
         watch->is_told |= is_silent && has_broken_link(rig, i, rig->servers);
-        watch->is_told |=
-            i < RIG_MASTERS && has_broken_link(rig, i, RIG_MASTERS) && !has_leader(cluster);
+        watch->is_told |= i < RIG_MASTERS && has_broken_link(rig, i, RIG_MASTERS) &&
+                          !view_health(cluster).has_leader;
         watch->has_other_why |= is_silent;
     }
     /* A disk that a busy machine makes slow, for one. */
@@ -197,7 +190,7 @@ static void expect_alarm(struct rig *rig, const char *words, bool needs_object_l
     bool counts = !rig->is_pair;
     while (counts && !is_told && clock_monotonic_us() < until_us) {
         const struct catena_cluster *cluster = rig_ask(rig);
-        if (cluster != NULL && has_leader(cluster)) {
+        if (cluster != NULL && view_health(cluster).has_leader) {
             counts = !needs_object_lock || cluster->time_ms != 0;
             is_told = strstr(cluster->alarms, words) != NULL;
         }

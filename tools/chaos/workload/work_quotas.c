@@ -6,6 +6,7 @@
 #include "base/features.h"
 #include "base/system/clock.h"
 #include "tools/chaos/workload/load.h"
+#include "tools/shared/cluster_view.h"
 
 enum {
     OBJECTS = 12,
@@ -54,14 +55,12 @@ static void empty(struct worker *worker)
 
 static bool has_silent_head(const struct catena_cluster *cluster)
 {
-    for (size_t i = 0; i < cluster->node_count; i++) {
-        if (strcmp(cluster->nodes[i].state, "alive") == 0)
-            continue;
-        for (size_t k = 0; k < cluster->chain_count; k++) {
-            const struct catena_chain *chain = &cluster->chains[k];
-            if (chain->member_count > 0 && chain->members[0].node == cluster->nodes[i].node)
-                return true;
-        }
+    for (size_t i = 0; i < cluster->chain_count; i++) {
+        const struct catena_chain *chain = &cluster->chains[i];
+        const struct catena_node *head =
+            chain->member_count == 0 ? NULL : view_node(cluster, chain->members[0].node);
+        if (head != NULL && !view_node_is_confirmed(head))
+            return true;
     }
     return false;
 }
@@ -71,10 +70,8 @@ static bool has_silent_head(const struct catena_cluster *cluster)
 static void note_leader(struct worker *worker)
 {
     struct catena_cluster *cluster = NULL;
-    uint64_t term = 0;
     (void)catena_cluster_get(worker->load->client, &cluster);
-    for (size_t i = 0; cluster != NULL && i < cluster->master_count; i++)
-        term = cluster->masters[i].is_leader ? cluster->term : term;
+    uint64_t term = cluster != NULL && view_health(cluster).has_leader ? cluster->term : 0;
     if (term == 0 || term != own.term || has_silent_head(cluster))
         own.led_us = clock_monotonic_us();
     catena_cluster_free(cluster);
