@@ -10,6 +10,7 @@
 #include "base/system/file.h"
 #include "base/text.h"
 #include "tools/gateway/state/ticker.h"
+#include "tools/gateway/text/encode.h"
 
 enum { LOOK_EVERY_US = 2000000, ERROR_BYTES = 1024 };
 
@@ -22,12 +23,12 @@ struct gw_known {
     bool has_failed; /* said once */
 };
 
-/* a, then between, then b; the caller frees. */
-static char *join(const char *a, const char *between, const char *b)
+/* The caller frees the path. */
+static char *join(const char *directory, const char *name)
 {
     struct text text;
     text_init(&text);
-    text_append(&text, "%s%s%s", a, between, b);
+    text_append(&text, "%s/%s", directory, name);
     return text.data;
 }
 
@@ -42,14 +43,11 @@ static char *usual_directory(void)
     const char *own = environment("STATE_DIRECTORY"); /* systemd's; the first of several */
     const char *state = environment("XDG_STATE_HOME");
     const char *home = environment("HOME");
-    if (own != NULL) {
-        char *copy = join(own, "", "");
-        copy[strcspn(copy, ":")] = '\0';
-        return copy;
-    }
+    if (own != NULL)
+        return gw_copy_bytes(own, strcspn(own, ":"));
     if (state != NULL)
-        return join(state, "/", "catena");
-    return home == NULL ? NULL : join(home, "/.local/state/", "catena");
+        return join(state, "catena");
+    return home == NULL ? NULL : join(home, ".local/state/catena");
 }
 
 struct gw_known *gw_known_new(const char *directory, const char *masters)
@@ -58,12 +56,12 @@ struct gw_known *gw_known_new(const char *directory, const char *masters)
     char name[32];
     if (masters[0] == '\0')
         masters = getenv("CATENA_MASTERS") == NULL ? "" : getenv("CATENA_MASTERS");
-    known->directory = directory[0] == '\0' ? usual_directory() : join(directory, "", "");
+    known->directory = directory[0] == '\0' ? usual_directory() : gw_copy(directory);
     if (known->directory == NULL)
         return known;
     (void)snprintf(name, sizeof name, "masters-%016llx",
                    (unsigned long long)hash_bytes(slice_of_text(masters), 0));
-    known->path = join(known->directory, "/", name);
+    known->path = join(known->directory, name);
     enum err err = known_masters_read(known->path, &known->masters);
     if (err != ERR_OK)
         known->masters = (struct known_masters){0};

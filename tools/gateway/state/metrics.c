@@ -45,11 +45,6 @@ void gw_metrics_note(struct gw_metrics *metrics, enum gw_operation operation, un
     atomic_fetch_add(&metrics->bytes_out, bytes_out);
 }
 
-static uint64_t value(const atomic_uint_fast64_t *counter)
-{
-    return atomic_load((atomic_uint_fast64_t *)(uintptr_t)counter);
-}
-
 static void print_requests(const struct gw_metrics *metrics, struct text *out)
 {
     static const char *const classes[CLASSES] = {"none", "1xx", "2xx", "3xx", "4xx", "5xx"};
@@ -59,7 +54,7 @@ static void print_requests(const struct gw_metrics *metrics, struct text *out)
         "S3 requests by operation and status class; none means that no response was sent.");
     for (unsigned i = 0; i < GW_OPERATION_COUNT; i++) {
         for (unsigned j = 0; j < CLASSES; j++) {
-            uint64_t count = value(&metrics->operations[i].by_class[j]);
+            uint64_t count = atomic_load(&metrics->operations[i].by_class[j]);
             if (count > 0)
                 metrics_add(out, name, count, "operation=\"%s\",status=\"%s\"",
                             gw_operation_name((enum gw_operation)i), classes[j]);
@@ -86,9 +81,9 @@ void gw_metrics_print(const struct gw_metrics *metrics, uint32_t in_flight, stru
 {
     print_requests(metrics, out);
     print_times(metrics, out);
-    metrics_one(out, "catena_gateway_received_bytes_total", "counter", value(&metrics->bytes_in),
-                "Bytes of S3 request bodies received.");
-    metrics_one(out, "catena_gateway_sent_bytes_total", "counter", value(&metrics->bytes_out),
+    metrics_one(out, "catena_gateway_received_bytes_total", "counter",
+                atomic_load(&metrics->bytes_in), "Bytes of S3 request bodies received.");
+    metrics_one(out, "catena_gateway_sent_bytes_total", "counter", atomic_load(&metrics->bytes_out),
                 "Bytes of S3 response bodies sent.");
     metrics_one(out, "catena_gateway_requests_in_flight", "gauge", in_flight,
                 "S3 requests in flight.");
