@@ -128,9 +128,7 @@ static void drop_log(struct cn_core *core, struct cn_chain *chain)
     cn_entries_drop(core, chain);
     if (chain->stores_in_flight > 0 || !chain->is_on_disk)
         return;
-    enum err err = cn_load_summary(core, chain);
-    if (err != ERR_OK)
-        cn_disk_failed(core, err);
+    (void)cn_check_read(core, cn_load_summary(core, chain));
 }
 
 static void become_nothing(struct cn_core *core, struct cn_chain *chain)
@@ -174,8 +172,7 @@ static bool take_log_from_disk(struct cn_core *core, struct cn_chain *chain)
         return false;
     }
     enum err err = cn_load_log(core, chain);
-    if (err != ERR_OK)
-        cn_disk_failed(core, err);
+    (void)cn_check_read(core, err);
     if (chain->trust.is_damaged || chain->trust.is_unverified)
         cn_proof_want(core, chain); /* a catch-up from here would not scan it */
     return err == ERR_OK;
@@ -258,9 +255,7 @@ static void become_member(struct cn_core *core, struct cn_chain *chain, enum cn_
         err = cn_sessions_accept(core, chain);
     else
         cn_sessions_end(chain);
-    if (err != ERR_OK)
-        cn_disk_failed(core, err);
-    else if (gives_up || (restarts && is_recovered))
+    if (cn_check_read(core, err) && (gives_up || (restarts && is_recovered)))
         cn_lost_ranges_restart(core, chain, was_serving || is_prefix);
     cn_entries_trim(core, chain);
     chain->mark_due = true; /* both unasked: R9 */
@@ -334,9 +329,7 @@ void cn_chain_stored(struct cn_core *core, struct cn_chain *chain)
     if (chain->role != CN_ROLE_NONE || chain->is_log_kept)
         return;
     enum err err = chain->is_on_disk ? cn_load_summary(core, chain) : ERR_OK;
-    if (err != ERR_OK)
-        cn_disk_failed(core, err);
-    if (chain->is_load_wanted && !chain->is_halted && err == ERR_OK) {
+    if (cn_check_read(core, err) && chain->is_load_wanted && !chain->is_halted) {
         chain->is_load_wanted = false;
         cn_enter_epoch(core, chain);
     }

@@ -21,9 +21,7 @@ enum { PAUSE_US = 10000 };
 
 static void reload(struct cn_core *core, struct cn_chain *chain)
 {
-    enum err err = cn_load_summary(core, chain);
-    if (err != ERR_OK)
-        cn_disk_failed(core, err);
+    (void)cn_check_read(core, cn_load_summary(core, chain));
     cn_chain_changed(chain);
     core->is_beat_wanted = true;
 }

@@ -151,11 +151,8 @@ static bool is_open_again(struct cn_core *core, const struct cn_purge *purge)
     if (chain == NULL)
         return false;
     struct cn_upload_state state;
-    enum err err = cn_upload_state(core, chain, purge->upload, &state);
-    if (err != ERR_OK) {
-        cn_disk_failed(core, err);
+    if (!cn_check_read(core, cn_upload_state(core, chain, purge->upload, &state)))
         return true;
-    }
     bool is_open = state.is_open;
     cn_upload_state_release(&state);
     return is_open;

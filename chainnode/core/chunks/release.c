@@ -55,9 +55,7 @@ void cn_release_follow_attempt(struct cn_core *core, struct slice key, uint32_t 
     if (!cn_attempt_key_decode(key, &attempt))
         return;
     enum err err = find_purge(core, bytes_get_u32(key.data), attempt.upload);
-    if (err != ERR_OK && err != ERR_NOT_FOUND)
-        cn_disk_failed(core, err);
-    if (err != ERR_OK)
+    if (err == ERR_NOT_FOUND || !cn_check_read(core, err))
         return;
     cn_purge_row_put(batch, to, attempt.upload, 0);
     cn_purge_add(core, to, attempt.upload, 0);

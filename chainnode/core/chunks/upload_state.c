@@ -12,10 +12,8 @@ enum err cn_check_upload(struct cn_core *core, const struct cn_chain *chain,
 {
     struct cn_upload_state upload;
     enum err err = cn_upload_state(core, chain, staged->upload, &upload);
-    if (err != ERR_OK) {
-        cn_disk_failed(core, err);
+    if (!cn_check_read(core, err))
         return err;
-    }
     if (!upload.is_open || upload.bucket != update->bucket || !slice_equal(upload.key, update->key))
         err = ERR_UPLOAD_GONE;
     else if ((upload.count != staged->chunk_count || upload.bytes != staged->size ||

@@ -108,10 +108,8 @@ static void end_multi(struct cn_core *core, struct cn_chain *chain, const struct
     const struct cn_multi_name name = cn_update_multi_name(update);
     struct cn_parts *parts;
     enum err err = cn_parts_collect(core, chain, &name, update->origin.lsn - 1, &parts);
-    if (err != ERR_OK) {
-        cn_disk_failed(core, err);
+    if (!cn_check_read(core, err))
         return;
-    }
     struct wire_manifest manifest = wire_manifest_of(buf_slice(entry->payload));
     struct wire_part chosen = {0};
     for (uint32_t number = 1; number <= parts->highest; number++) {
@@ -165,10 +163,8 @@ static void apply_part(struct cn_core *core, struct cn_chain *chain, const struc
         put_part(core, chain, entry, NULL, batch);
         return;
     }
-    if (err != ERR_OK) {
-        cn_disk_failed(core, err);
+    if (!cn_check_read(core, err))
         return;
-    }
     bool is_same = id128_equal(before.part.upload, item->upload);
     if (!is_newer)
         put_part(core, chain, entry, &before, batch);
@@ -213,9 +209,7 @@ static bool lives_on(struct cn_core *core, const struct cn_chain *chain,
     struct cn_object_state version;
     enum err err =
         cn_version_state(core, chain, update->bucket, update->key, WIRE_ID_NULL, 0, &version);
-    if (err != ERR_OK)
-        cn_disk_failed(core, err);
-    bool is_same = err == ERR_OK && cn_values_share_chunks(&version, value);
+    bool is_same = cn_check_read(core, err) && cn_values_share_chunks(&version, value);
     cn_object_state_release(&version);
     return is_same;
 }
@@ -228,11 +222,8 @@ static void apply_object(struct cn_core *core, struct cn_chain *chain, const str
     const struct cn_update *update = &entry->update;
     struct cn_object_state before;
     bool is_newer;
-    enum err err = state_before(core, chain, update, &before, &is_newer);
-    if (err != ERR_OK) {
-        cn_disk_failed(core, err);
+    if (!cn_check_read(core, state_before(core, chain, update, &before, &is_newer)))
         return;
-    }
     struct cn_object_state after;
     cn_object_state_of(entry, &after);
     bool is_same = cn_values_share_chunks(&before, &after);
@@ -304,9 +295,7 @@ static void apply_stage(struct cn_core *core, struct cn_chain *chain, const stru
     enum err err = kv_get(&core->kv, CN_FAMILY_UPLOADS, cn_key_slice(&key), &value);
     if (err == ERR_OK && value != NULL && !cn_upload_row_decode(buf_slice(value), &row))
         err = ERR_CORRUPT;
-    if (err != ERR_OK)
-        cn_disk_failed(core, err);
-    else if (row.lsn <= update->origin.lsn)
+    if (cn_check_read(core, err) && row.lsn <= update->origin.lsn)
         cn_upload_row_put(batch, entry);
     buf_unref(value);
 }

@@ -54,11 +54,8 @@ static void change(struct cn_core *core, struct cn_chain *chain, const struct cn
 {
     struct cn_object_state before;
     bool is_newer;
-    enum err err = state_before(core, chain, update, place, &before, &is_newer);
-    if (err != ERR_OK) {
-        cn_disk_failed(core, err);
+    if (!cn_check_read(core, state_before(core, chain, update, place, &before, &is_newer)))
         return;
-    }
     bool is_kept = place->is_shown || cn_values_share_chunks(&before, after);
     if (is_newer) {
         if (!is_kept && after->exists && !cn_kept_may_own(core, chain, update, after))

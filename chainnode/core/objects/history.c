@@ -274,11 +274,8 @@ void cn_history_stamp(struct cn_core *core, struct cn_chain *chain, struct cn_up
     if (bucket == NULL || bucket->history == 0)
         return;
     struct cn_ledger ledger;
-    enum err err = cn_ledger_get(core, chain, update->bucket, UINT64_MAX, &ledger);
-    if (err != ERR_OK) {
-        cn_disk_failed(core, err);
+    if (!cn_check_read(core, cn_ledger_get(core, chain, update->bucket, UINT64_MAX, &ledger)))
         return;
-    }
     update->feed.change = change;
     update->decided_ms = core->wall_ms; /* mtime_ms may be that of an older value */
     if (core->features >= FEATURES_CHANGE_DETAILS) {
@@ -321,9 +318,7 @@ static bool was_copied(struct cn_core *core, const struct cn_chain *chain,
     if (update->origin.lsn > chain->content.copied_lsn)
         return false;
     struct cn_object_state row;
-    enum err err = stored_row(core, chain, place, &row);
-    if (err != ERR_OK)
-        cn_disk_failed(core, err);
+    (void)cn_check_read(core, stored_row(core, chain, place, &row));
     bool is_newer = row.exists && origin_compare(row.version, update->origin) >= 0;
     cn_object_state_release(&row);
     return is_newer;
@@ -347,6 +342,5 @@ void cn_history_apply(struct cn_core *core, struct cn_chain *chain, const struct
         err = ledger_row(core, chain, update->bucket, update->origin.lsn - 1, &before);
         replace(core, chain, ledger_place(update->bucket), before, ledger_of(update), batch);
     }
-    if (err != ERR_OK)
-        cn_disk_failed(core, err);
+    (void)cn_check_read(core, err);
 }

@@ -40,8 +40,7 @@ static bool comes_by_resync(struct cn_core *core, const struct cn_chain *chain,
     enum err err = read_kept(core, key, &copied);
     bool exists = copied.exists;
     cn_object_state_release(&copied);
-    if (err != ERR_OK)
-        cn_disk_failed(core, err);
+    (void)cn_check_read(core, err);
     return exists;
 }
 
@@ -158,9 +157,7 @@ void cn_apply_drop_kept(struct cn_core *core, struct cn_chain *chain, const stru
     if (!cn_content_has(chain, CN_FAMILY_OBJECTS, cn_key_slice(&key)))
         return;
     struct cn_object_state kept;
-    enum err err = read_kept(core, &key, &kept);
-    if (err != ERR_OK)
-        cn_disk_failed(core, err);
+    (void)cn_check_read(core, read_kept(core, &key, &kept));
     kv_batch_delete(batch, CN_FAMILY_OBJECTS, cn_key_slice(&key));
     if (!kept.exists) /* a joiner got the range without it (R25) */
         return;
@@ -223,9 +220,7 @@ void cn_apply_takeover(struct cn_core *core, struct cn_chain *chain, const struc
     if (!cn_content_has(chain, CN_FAMILY_OBJECTS, cn_key_slice(&key)) || PLANTED(R177_OWNER_STAYS))
         return;
     struct cn_object_state kept;
-    enum err err = read_kept(core, &key, &kept);
-    if (err != ERR_OK)
-        cn_disk_failed(core, err);
+    (void)cn_check_read(core, read_kept(core, &key, &kept));
     if (kept.exists && (kept.kind & CN_VERSION_SHOWN) == 0) /* else a range was newer (R25) */
         give_away(core, chain, entry, &key, &kept, batch);
     cn_object_state_release(&kept);

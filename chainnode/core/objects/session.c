@@ -168,10 +168,8 @@ bool cn_session_is_new(struct cn_core *core, struct cn_chain *chain, struct cn_a
         struct cn_outcome_row row;
         bool is_found = false;
         enum err err = read_outcome(core, chain, update->session, update->seq, &row, &is_found);
-        if (err != ERR_OK) {
-            cn_disk_failed(core, err);
+        if (!cn_check_read(core, err))
             return false;
-        }
         if (is_found) {
             if (cn_may_answer(core, chain, admission, row.outcome, row.version))
                 answer_from_row(core, chain, admission, &row);
@@ -195,9 +193,7 @@ static bool is_used(struct cn_core *core, const struct cn_chain *chain,
         return true;
     struct cn_outcome_row row;
     bool is_found = false;
-    enum err err = read_outcome(core, chain, session->id, seq, &row, &is_found);
-    if (err != ERR_OK)
-        cn_disk_failed(core, err);
+    (void)cn_check_read(core, read_outcome(core, chain, session->id, seq, &row, &is_found));
     return is_found;
 }
 

@@ -29,10 +29,8 @@ static struct cn_session *cn_session_get(struct cn_core *core, struct cn_chain *
         if (err == ERR_OK && value != NULL && !cn_session_row_decode(buf_slice(value), &state))
             err = ERR_CORRUPT;
         buf_unref(value);
-        if (err != ERR_OK) {
-            cn_disk_failed(core, err);
+        if (!cn_check_read(core, err))
             return NULL;
-        }
     }
     session = session_new(chain, id);
     session->applied = state;

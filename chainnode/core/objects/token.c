@@ -46,9 +46,7 @@ bool cn_token_is_new(struct cn_core *core, struct cn_chain *chain,
     enum err err = read_row(core, update, &row);
     if (err == ERR_NOT_FOUND)
         return true;
-    if (err != ERR_OK)
-        cn_disk_failed(core, err);
-    else if (cn_may_answer(core, chain, admission, row.outcome, row.version))
+    if (cn_check_read(core, err) && cn_may_answer(core, chain, admission, row.outcome, row.version))
         cn_acknowledge(core, chain, admission->conn, admission->request, update->kind, &row);
     return false;
 }
@@ -91,8 +89,7 @@ void cn_token_stamp(struct cn_core *core, struct cn_chain *chain, struct cn_upda
             break;
         update->token_floor = chain->token_floor = age.lsn + 1;
     }
-    if (kv_scan_end(&rows) != ERR_OK)
-        cn_disk_failed(core, rows.err);
+    (void)cn_check_read(core, kv_scan_end(&rows));
 }
 
 /* ---- when it is applied ---- */
@@ -138,10 +135,7 @@ void cn_token_apply(struct cn_core *core, const struct cn_chain *chain,
     const struct cn_update *update = &entry->update;
     if (!cn_token_is_remembered(update))
         return;
-    if (update->token_floor != 0) {
-        enum err err = forget_below(core, chain, update, batch);
-        if (err != ERR_OK)
-            cn_disk_failed(core, err);
-    }
+    if (update->token_floor != 0)
+        (void)cn_check_read(core, forget_below(core, chain, update, batch));
     cn_token_rows_put(batch, update);
 }

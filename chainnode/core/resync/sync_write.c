@@ -208,8 +208,7 @@ bool cn_range_write(struct cn_core *core, struct cn_chain *chain,
         leave_behind(core, chain);
         return false; /* what is in the batch already is right, and not all */
     }
-    if (err != ERR_OK)
-        cn_disk_failed(core, err);
+    (void)cn_check_read(core, err);
     if (range->items.family == CN_FAMILY_SESSIONS)
         cn_sessions_clear(chain); /* the rows say more than what was applied here */
     if (range->items.family == CN_FAMILY_PURGE)

@@ -118,9 +118,7 @@ void cn_twin_end(struct cn_core *core, struct cn_chain *chain)
     cn_chain_changed(chain);
     if (half->stores_in_flight > 0)
         return; /* then it is read again */
-    enum err err = cn_load_summary(core, half);
-    if (err != ERR_OK)
-        cn_disk_failed(core, err);
+    (void)cn_check_read(core, cn_load_summary(core, half));
 }
 
 /* A chain that was ready here is not split, time and again: perhaps this twin is the one that

@@ -29,4 +29,12 @@ bool cn_try_is_void(struct cn_core *core);
 /* The store failed to read: the disk is lost (case 40). */
 void cn_disk_failed(struct cn_core *core, enum err err);
 
+/* For a read that the node cannot do without. True if it succeeded; else as cn_disk_failed. */
+static inline bool cn_check_read(struct cn_core *core, enum err err)
+{
+    if (err != ERR_OK)
+        cn_disk_failed(core, err);
+    return err == ERR_OK;
+}
+
 #endif

@@ -219,9 +219,7 @@ static bool look_up(struct trial *trial)
         return true;
     enum err err = cn_object_state(trial->core, trial->chain, part->bucket, part->key, UINT64_MAX,
                                    &trial->newest);
-    if (err != ERR_OK)
-        cn_disk_failed(trial->core, err);
-    return err == ERR_OK;
+    return cn_check_read(trial->core, err);
 }
 
 static struct cn_txn_part checked_part(const struct trial *trial, struct slice payload)

@@ -22,8 +22,7 @@ static enum err token_in(struct cn_core *core, const struct cn_chain *chain, enu
         (first.flags & WIRE_CLAIM_SHARED) == 0)
         *ret_token = first.token;
     cn_object_state_release(&row);
-    if (err != ERR_OK)
-        cn_disk_failed(core, err);
+    (void)cn_check_read(core, err);
     return err;
 }
 

@@ -350,20 +350,16 @@ bool cn_quota_admits(struct cn_core *core, const struct cn_chain *chain,
     if (newest == NULL) {
         enum err err =
             cn_object_state(core, chain, update->bucket, update->key, UINT64_MAX, &found);
-        if (err != ERR_OK) {
-            cn_disk_failed(core, err);
+        if (!cn_check_read(core, err))
             return false;
-        }
         newest = &found;
     }
     struct cn_amount needs;
     enum err err = weigh(core, chain, admission, newest, &needs);
     uint64_t replaced_bytes = bytes_freed(core, chain, admission, newest);
     cn_object_state_release(&found);
-    if (err != ERR_OK) {
-        cn_disk_failed(core, err);
+    if (!cn_check_read(core, err))
         return false;
-    }
     const struct cn_amount more = taken(core, quota, chain);
     const char *text = check_room(core, quota, more, admission, replaced_bytes, needs);
     if (text != NULL && !PLANTED(R51_QUOTA_IGNORED))

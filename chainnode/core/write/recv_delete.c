@@ -20,10 +20,8 @@ static enum err decide_object(struct cn_core *core, struct cn_chain *chain,
     struct cn_update *update = &admission->update;
     struct cn_object_state newest;
     enum err err = cn_object_state(core, chain, update->bucket, update->key, UINT64_MAX, &newest);
-    if (err != ERR_OK) {
-        cn_disk_failed(core, err);
+    if (!cn_check_read(core, err))
         return err;
-    }
     err = admission->is_import ? cn_import_condition(core, chain, admission)
                                : cn_condition(admission, &newest);
     if (err == ERR_CONDITION)

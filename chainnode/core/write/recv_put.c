@@ -198,10 +198,8 @@ static void order(struct cn_core *core, struct cn_chain *chain, struct cn_admiss
     enum err err = ERR_OK;
     if (needs_newest(core, put))
         err = cn_object_state(core, chain, put->bucket, put->key, limit, &newest);
-    if (err != ERR_OK) {
-        cn_disk_failed(core, err);
+    if (!cn_check_read(core, err))
         return;
-    }
     if (put->step == WIRE_PUT_APPEND || cn_step_keeps_value(put->step))
         cn_state_load_value(core, chain, put->bucket, put->key, &newest);
     struct buf *manifest = NULL;

@@ -69,11 +69,8 @@ static bool decide_stage(struct cn_core *core, struct cn_chain *chain,
 {
     struct cn_update *update = &admission->update;
     struct cn_upload_state upload;
-    enum err err = cn_upload_state(core, chain, update->stage.upload, &upload);
-    if (err != ERR_OK) {
-        cn_disk_failed(core, err);
+    if (!cn_check_read(core, cn_upload_state(core, chain, update->stage.upload, &upload)))
         return false;
-    }
     uint64_t length = admission->payload->length;
     update->outcome = ERR_OK;
     bool is_new = true;
@@ -112,9 +109,8 @@ static bool has_room(struct cn_core *core, const struct cn_chain *chain,
     if (update->outcome != ERR_OK || !cn_quota_concerns(core, update->bucket))
         return true;
     enum err err = cn_object_state(core, chain, update->bucket, update->key, UINT64_MAX, &newest);
-    if (err != ERR_OK)
-        cn_disk_failed(core, err);
-    bool is_admitted = err == ERR_OK && cn_version_has_room(core, chain, admission, &newest);
+    bool is_admitted =
+        cn_check_read(core, err) && cn_version_has_room(core, chain, admission, &newest);
     cn_object_state_release(&newest);
     return is_admitted;
 }
@@ -188,11 +184,8 @@ void cn_recv_abort(struct cn_core *core, const struct cn_event *event)
     if (chain == NULL || !cn_admit_room(core, chain, &admission, false))
         return;
     struct cn_upload_state upload;
-    enum err err = cn_upload_state(core, chain, request->upload, &upload);
-    if (err != ERR_OK) {
-        cn_disk_failed(core, err);
+    if (!cn_check_read(core, cn_upload_state(core, chain, request->upload, &upload)))
         return;
-    }
     if (!upload.is_open ||
         cn_upload_may_have_owner(core, chain, upload.bucket, upload.key, request->upload, NULL))
         admission.update.outcome = ERR_UPLOAD_GONE; /* published, aborted or never begun */

@@ -81,10 +81,7 @@ bool cn_version_has_room(struct cn_core *core, const struct cn_chain *chain,
 {
     struct cn_object_state replaced = {.exists = newest->exists};
     enum err err = look_up_replaced(core, chain, admission, newest, &replaced);
-    if (err == ERR_OK)
-        return cn_quota_admits(core, chain, admission, &replaced);
-    cn_disk_failed(core, err);
-    return false;
+    return cn_check_read(core, err) && cn_quota_admits(core, chain, admission, &replaced);
 }
 
 void cn_keep_null_version(struct cn_core *core, struct cn_chain *chain,
@@ -148,8 +145,7 @@ static enum err accept_own_row(struct cn_core *core, const struct cn_chain *chai
     if (err == ERR_OK && own.exists && origin_compare(own.version, admission->match) == 0)
         admission->match = newest->version;
     cn_object_state_release(&own);
-    if (err != ERR_OK)
-        cn_disk_failed(core, err);
+    (void)cn_check_read(core, err);
     return err;
 }
 
@@ -164,10 +160,8 @@ enum err cn_decide_amend(struct cn_core *core, const struct cn_chain *chain,
         return err == ERR_OK ? cn_decide_restamp(admission, newest, keep_mtime) : err;
     }
     err = cn_version_state(core, chain, update->bucket, update->key, id, UINT64_MAX, ret_older);
-    if (err != ERR_OK) {
-        cn_disk_failed(core, err);
+    if (!cn_check_read(core, err))
         return err;
-    }
     if (!ret_older->exists || (ret_older->kind & CN_VERSION_MARKER) != 0)
         return ERR_NO_KEY;
     cn_state_load_value(core, chain, update->bucket, update->key, ret_older);

@@ -166,10 +166,8 @@ void cn_uploads_tick(struct cn_core *core)
         enum err err = watch_chain(core, chain);
         if (err == ERR_OK)
             err = cn_multi_watch(core, chain);
-        if (err != ERR_OK) {
-            cn_disk_failed(core, err);
+        if (!cn_check_read(core, err))
             return;
-        }
     }
     sweep_watches(core);
 }
