@@ -185,11 +185,8 @@ void cn_peers_refresh(struct cn_core *core)
             continue;
         peer->is_announced = true;
         struct cn_effect *effect = cn_effect_add(core, CN_EFFECT_PEER);
-        uint8_t *copy = cn_arena_alloc(core, peer->address_length);
-        if (peer->address_length > 0)
-            memcpy(copy, peer->address, peer->address_length);
         effect->node = peer->node;
-        effect->address = slice_of(copy, peer->address_length);
+        effect->address = cn_arena_keep(core, slice_of(peer->address, peer->address_length));
     }
 }
 

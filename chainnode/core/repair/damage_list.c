@@ -19,9 +19,7 @@ enum { CHAIN_WORK = 4096 }; /* records that one page reads for the corrupt chunk
 
 static struct slice bucket_name(struct cn_core *core, uint64_t id)
 {
-    const struct cn_bucket *bucket = cn_bucket(core, id);
-    return bucket == NULL ? slice_of(NULL, 0)
-                          : cn_arena_keep(core, slice_of(bucket->name, bucket->name_length));
+    return cn_arena_keep(core, cn_core_bucket_name(core, id));
 }
 
 /* Leaves both empty unless the record is an object or a version. True: only snapshots keep it. */

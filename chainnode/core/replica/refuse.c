@@ -72,6 +72,5 @@ void cn_refuse_below_floor(struct cn_core *core, uint64_t conn, uint64_t request
                 "catena status), or accept the risk with catena admin set write-floor %u",
                 chain->id, chain->row.members_count, chain->row.replicas, chain->row.write_floor,
                 chain->row.members_count);
-    struct slice kept = cn_arena_keep(core, slice_of(text, strlen(text) + 1));
-    cn_refuse(core, conn, request, err, NULL, (const char *)kept.data);
+    cn_refuse(core, conn, request, err, NULL, cn_arena_text(core, text));
 }

@@ -222,15 +222,13 @@ static void answer_object(struct cn_core *core, struct reader *reader, uint64_t 
                           struct slice name, struct origin made, const struct cn_object_row *row,
                           struct slice payload)
 {
-    const struct cn_bucket *bucket = cn_bucket(core, bucket_id);
     bool is_null = row->kind == 0 || (row->kind & CN_VERSION_NULL) != 0;
     bool is_marker = (row->kind & CN_VERSION_MARKER) != 0;
     struct wire_message *message = answer(core, reader);
     message->payload = buf_copy(payload);
     message->u.rescued.object = (struct wire_lost_object){
         .bucket = bucket_id,
-        .bucket_name =
-            bucket == NULL ? slice_of(NULL, 0) : slice_of(bucket->name, bucket->name_length),
+        .bucket_name = cn_core_bucket_name(core, bucket_id),
         .key = cn_arena_keep(core, name),
         .made = made,
         .version_kind = (uint8_t)(WIRE_VERSION_THERE | (is_null ? WIRE_VERSION_NULL : 0) |

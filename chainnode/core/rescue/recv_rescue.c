@@ -230,8 +230,7 @@ static void refuse_unreadable(struct cn_core *core, const struct cn_event *event
                     aside->folder);
     else
         text_append(&text, "start it empty, and keep its old directory");
-    refuse(core, event, ERR_PROTECTED,
-           (const char *)cn_arena_keep(core, slice_of(text_cstr(&text), text.length + 1)).data);
+    refuse(core, event, ERR_PROTECTED, cn_arena_text(core, text_cstr(&text)));
     text_release(&text);
 }
 

@@ -84,13 +84,6 @@ bool cn_stub_matches(const struct cn_core *core, struct slice stub, const struct
 
 /* ---- at the source ---- */
 
-static struct slice copy_key(struct cn_core *core, const struct cn_key *key)
-{
-    uint8_t *bytes = cn_arena_alloc(core, key->length);
-    memcpy(bytes, key->bytes, key->length);
-    return slice_of(bytes, key->length);
-}
-
 static void ask(struct cn_core *core, struct cn_chain *chain)
 {
     struct cn_inventory *inventory = chain->source.inventory;
@@ -106,8 +99,8 @@ static void ask(struct cn_core *core, struct cn_chain *chain)
             .number = inventory->number,
             .form = WIRE_SYNC_INVENTORY,
             .family = (uint8_t)inventory->family,
-            .from = copy_key(core, &inventory->from),
-            .to = copy_key(core, &end),
+            .from = cn_arena_keep(core, cn_key_slice(&inventory->from)),
+            .to = cn_arena_keep(core, cn_key_slice(&end)),
         };
 }
 

@@ -163,11 +163,8 @@ static void send_items(struct cn_core *core, struct cn_chain *chain, struct cn_s
     struct wire_message *message = cn_send_node(core, chain->row.joiner.node, WIRE_SYNC_ITEMS);
     message->u.sync_items = range->items;
     /* The window slot may be reused before the effect is encoded. */
-    uint8_t *bounds = cn_arena_alloc(core, range->items.from.length + range->items.to.length);
-    memcpy(bounds, range->items.from.data, range->items.from.length);
-    memcpy(bounds + range->items.from.length, range->items.to.data, range->items.to.length);
-    message->u.sync_items.from = slice_of(bounds, range->items.from.length);
-    message->u.sync_items.to = slice_of(bounds + range->items.from.length, range->items.to.length);
+    message->u.sync_items.from = cn_arena_keep(core, range->items.from);
+    message->u.sync_items.to = cn_arena_keep(core, range->items.to);
     message->u.sync_items.form = (uint8_t)form;
     message->payload = buf_ref(payload);
     range->sent_as = ++chain->source.items_sent;

@@ -419,12 +419,10 @@ static void send_inventory(struct cn_core *core, const struct cn_chain *chain,
 {
     struct cn_key end;
     struct buf *list = cn_inventory_make(core, chain, request, &end);
-    uint8_t *bytes = cn_arena_alloc(core, end.length);
-    memcpy(bytes, end.bytes, end.length);
     struct wire_sync_ack *ack = send_sync_ack(core, chain, 0, list);
     INVARIANT(ack != NULL); /* the request came from the tail */
     ack->inventory = request->number;
-    ack->inventory_end = slice_of(bytes, end.length);
+    ack->inventory_end = cn_arena_keep(core, cn_key_slice(&end));
     buf_unref(list);
 }
 

@@ -36,6 +36,11 @@ struct slice cn_arena_keep(struct cn_core *core, struct slice bytes)
     return slice_of(copy, bytes.length);
 }
 
+const char *cn_arena_text(struct cn_core *core, const char *text)
+{
+    return (const char *)cn_arena_keep(core, slice_of(text, strlen(text) + 1)).data;
+}
+
 /* Keeps one block of the usual size, so that a busy core does not allocate in every step. */
 void cn_arena_reset(struct cn_core *core)
 {
@@ -136,11 +141,8 @@ void cn_halt(struct cn_core *core, enum err err, const char *text)
 {
     TRACE(&core->options.trace, "halts: %s: %s", err_name(err), text);
     struct cn_effect *effect = cn_effect_add(core, CN_EFFECT_HALT);
-    size_t length = strlen(text);
-    char *copy = cn_arena_alloc(core, length + 1);
-    memcpy(copy, text, length + 1);
     effect->err = err;
-    effect->text = copy;
+    effect->text = cn_arena_text(core, text);
     core->is_dead = true;
 }
 

@@ -7,6 +7,7 @@
 
 void *cn_arena_alloc(struct cn_core *core, size_t bytes);
 struct slice cn_arena_keep(struct cn_core *core, struct slice bytes); /* a copy */
+const char *cn_arena_text(struct cn_core *core, const char *text);    /* a copy */
 void cn_arena_reset(struct cn_core *core);
 void cn_arena_release(struct cn_core *core);
 struct cn_effect *cn_effect_add(struct cn_core *core, enum cn_effect_kind kind);

@@ -4,31 +4,23 @@
 
 void cn_row_to_wire(struct cn_core *core, const struct cn_chain *chain, struct wire_row *ret_row)
 {
-    const struct cn_row *row = &chain->row;
-    size_t members_bytes = row->members_count * sizeof row->members[0];
-    size_t serving_bytes = row->serving_count * sizeof row->serving[0];
-    struct wire_member *members = cn_arena_alloc(core, members_bytes);
-    struct wire_member *serving = cn_arena_alloc(core, serving_bytes);
-    memcpy(members, row->members, members_bytes);
-    memcpy(serving, row->serving, serving_bytes);
-    size_t restarts_bytes = row->restarts_count * sizeof row->restarts[0];
-    struct wire_restart *restarts = cn_arena_alloc(core, restarts_bytes);
-    memcpy(restarts, row->restarts, restarts_bytes);
+    struct cn_row *row = cn_arena_alloc(core, sizeof *row);
+    *row = chain->row;
     *ret_row = (struct wire_row){
         .chain = chain->id,
         .epoch = row->epoch,
         .version = row->version,
-        .members = members,
+        .members = row->members,
         .members_count = row->members_count,
         .joiner = row->joiner,
         .frozen = row->frozen,
         .any_replica = row->any_replica,
         .write_floor = row->write_floor,
         .replicas = row->replicas,
-        .serving = serving,
+        .serving = row->serving,
         .serving_count = row->serving_count,
         .splits = row->splits,
-        .restarts = restarts,
+        .restarts = row->restarts,
         .restarts_count = row->restarts_count,
     };
 }

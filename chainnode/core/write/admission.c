@@ -269,8 +269,7 @@ static void refuse_for_space(struct cn_core *core, const struct cn_chain *chain,
     else
         text_format(text, sizeof text, "a replica of chain %u has a full disk (see catena status)",
                     chain->id);
-    struct slice kept = cn_arena_keep(core, slice_of(text, strlen(text) + 1));
-    cn_admit_refuse(core, admission, ERR_NO_SPACE, (const char *)kept.data);
+    cn_admit_refuse(core, admission, ERR_NO_SPACE, cn_arena_text(core, text));
 }
 
 /* Keeping a record writes its inline value again (R89). Returns its size, or 0. */
