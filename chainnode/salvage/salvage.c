@@ -306,12 +306,9 @@ static void walk_set_aside(struct walk *walk, size_t index)
         return;
     bool is_damaged;
     if (salvage_replica_is_set_aside(replica)) {
-        struct cn_key first = cn_key_chain(replica->number);
-        struct cn_key end = cn_key_chain(replica->number + 1);
         (void)salvage_view_walk_replica(&walk->view, index, visit_set_aside, walk);
-        is_damaged =
-            replica->unreadable.count > 0 || cn_gaps_meet(&replica->store->lost, CN_FAMILY_OBJECTS,
-                                                          cn_key_slice(&first), cn_key_slice(&end));
+        is_damaged = replica->unreadable.count > 0 ||
+                     cn_gaps_meet_chain(&replica->store->lost, CN_FAMILY_OBJECTS, replica->number);
     } else {
         is_damaged = walk_stale(walk, rank);
     }

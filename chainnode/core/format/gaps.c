@@ -72,6 +72,13 @@ bool cn_gaps_meet(const struct cn_gaps *gaps, unsigned family, struct slice from
     return false;
 }
 
+bool cn_gaps_meet_chain(const struct cn_gaps *gaps, unsigned family, uint32_t chain)
+{
+    struct cn_key first = cn_key_chain(chain);
+    struct cn_key end = cn_key_chain(chain + 1);
+    return cn_gaps_meet(gaps, family, cn_key_slice(&first), cn_key_slice(&end));
+}
+
 struct cn_key cn_key_bucket_end(uint32_t chain, uint64_t bucket)
 {
     return bucket == UINT64_MAX ? cn_key_chain(chain + 1)

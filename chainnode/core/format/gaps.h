@@ -20,6 +20,8 @@ void cn_gaps_release(struct cn_gaps *gaps);
 const struct cn_gap *cn_gaps_find(const struct cn_gaps *gaps, unsigned family, struct slice key);
 /* Whether a gap has a key in [from, to). */
 bool cn_gaps_meet(const struct cn_gaps *gaps, unsigned family, struct slice from, struct slice to);
+/* Whether a gap has a key of that chain. */
+bool cn_gaps_meet_chain(const struct cn_gaps *gaps, unsigned family, uint32_t chain);
 
 /* The next four ask only gaps of tables. Whether one may have the record of this name, or of its
  * versions or uploads. */

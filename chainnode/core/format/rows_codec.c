@@ -155,6 +155,13 @@ struct cn_key cn_key_pending(uint32_t chain, uint64_t lsn)
     return cn_key_session(chain, lsn);
 }
 
+struct kv_scan cn_scan_chain(const struct kv *kv, unsigned family, uint32_t chain)
+{
+    struct cn_key from = cn_key_chain(chain);
+    struct cn_key to = cn_key_chain(chain + 1);
+    return kv_scan_begin(kv, family, cn_key_slice(&from), cn_key_slice(&to));
+}
+
 static struct origin get_origin(const uint8_t *in)
 {
     return (struct origin){.epoch = bytes_get_u64(in), .lsn = bytes_get_u64(in + 8)};

@@ -17,6 +17,8 @@ struct cn_key cn_key_chunk(uint32_t chain, struct id128 id, uint32_t index);
 struct cn_key cn_key_session(uint32_t chain, uint64_t session);
 struct cn_key cn_key_outcome(uint32_t chain, uint64_t session, uint64_t seq);
 struct cn_key cn_key_pending(uint32_t chain, uint64_t lsn);
+/* All records that the chain has in the family. */
+struct kv_scan cn_scan_chain(const struct kv *kv, unsigned family, uint32_t chain);
 /* As a session floor: each head takes the sessions that were issued before it for expired (R137).
  */
 #define CN_SESSION_FLOOR_ALL UINT64_MAX

@@ -53,10 +53,7 @@ void cn_sessions_end(struct cn_chain *chain)
 
 static enum err load_rows(struct cn_core *core, struct cn_chain *chain)
 {
-    struct cn_key from = cn_key_chain(chain->id);
-    struct cn_key to = cn_key_chain(chain->id + 1);
-    struct kv_scan rows =
-        kv_scan_begin(&core->kv, CN_FAMILY_SESSIONS, cn_key_slice(&from), cn_key_slice(&to));
+    struct kv_scan rows = cn_scan_chain(&core->kv, CN_FAMILY_SESSIONS, chain->id);
     while (kv_scan_next(&rows)) {
         struct cn_session_state state;
         if (rows.key.length != 12 || !cn_session_row_decode(rows.value, &state)) {

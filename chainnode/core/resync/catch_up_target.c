@@ -90,13 +90,6 @@ enum wire_resync_reason cn_catch_up_replay(struct cn_core *core, struct cn_chain
     return WIRE_RESYNC_RETURNED;
 }
 
-static struct kv_scan scan_chain(const struct cn_core *core, uint32_t chain, unsigned family)
-{
-    struct cn_key from = cn_key_chain(chain);
-    struct cn_key to = cn_key_chain(chain + 1);
-    return kv_scan_begin(&core->kv, family, cn_key_slice(&from), cn_key_slice(&to));
-}
-
 static enum err list_dropped_chunks(const struct cn_core *core, uint32_t chain,
                                     struct cn_key_list *list)
 {
@@ -108,7 +101,7 @@ static enum err list_dropped_chunks(const struct cn_core *core, uint32_t chain,
     if (!PLANTED(R66_DOUBTS_FORGOTTEN))
         cn_key_list_append(list, buf_slice(earlier));
     buf_unref(earlier);
-    struct kv_scan pending = scan_chain(core, chain, CN_FAMILY_PENDING);
+    struct kv_scan pending = cn_scan_chain(&core->kv, CN_FAMILY_PENDING, chain);
     while (kv_scan_next(&pending)) {
         struct cn_pending_row row;
         if (!cn_pending_row_decode(pending.key, pending.value, &row)) {
@@ -126,7 +119,7 @@ static enum err list_dropped_chunks(const struct cn_core *core, uint32_t chain,
 
 static enum err list_purges(const struct cn_core *core, uint32_t chain, struct cn_key_list *list)
 {
-    struct kv_scan purges = scan_chain(core, chain, CN_FAMILY_PURGE);
+    struct kv_scan purges = cn_scan_chain(&core->kv, CN_FAMILY_PURGE, chain);
     struct id128 upload;
     while (list->length <= CN_KEY_LIST_BYTES_MAX && kv_scan_next(&purges)) {
         if (cn_purge_key(purges.key, &upload))

@@ -385,12 +385,9 @@ void cn_offers_free(struct cn_offers *offers)
 bool cn_offers_are_damaged(const struct cn_offers *offers)
 {
     const struct salvage_replica *replica = &offers->replica;
-    struct cn_key first = cn_key_chain(replica->number);
-    struct cn_key end = cn_key_chain(replica->number + 1);
     return (offers->is_damaged || !replica->is_log_intact || replica->has_unreadable_part ||
             replica->unreadable.count > 0 || replica->store->may_lack_files ||
-            cn_gaps_meet(&replica->store->lost, CN_FAMILY_OBJECTS, cn_key_slice(&first),
-                         cn_key_slice(&end))) &&
+            cn_gaps_meet_chain(&replica->store->lost, CN_FAMILY_OBJECTS, replica->number)) &&
            !PLANTED(R62_DAMAGE_IS_EMPTY);
 }
 

@@ -248,11 +248,8 @@ void salvage_replica_open(struct salvage_replica *replica)
 {
     if (replica->openings++ > 0)
         return;
-    struct cn_key first = cn_key_chain(replica->number);
-    struct cn_key end = cn_key_chain(replica->number + 1);
-    bool is_intact =
-        !replica->store->has_lost_writes && !cn_gaps_meet(&replica->store->lost, CN_FAMILY_PENDING,
-                                                          cn_key_slice(&first), cn_key_slice(&end));
+    bool is_intact = !replica->store->has_lost_writes &&
+                     !cn_gaps_meet_chain(&replica->store->lost, CN_FAMILY_PENDING, replica->number);
     replica->position = replica->row.committed;
     struct kv_scan rows = scan_log(replica);
     while (kv_scan_next(&rows)) {
@@ -397,10 +394,7 @@ static bool matches_checksum(struct salvage_replica *replica, const struct cn_su
             replica->newest = facts.version;
     }
     salvage_cursor_close(&cursor);
-    first = cn_key_chain(replica->number);
-    end = cn_key_chain(replica->number + 1);
-    struct kv_scan rows = kv_scan_begin(&replica->store->kv, CN_FAMILY_MULTI, cn_key_slice(&first),
-                                        cn_key_slice(&end));
+    struct kv_scan rows = cn_scan_chain(&replica->store->kv, CN_FAMILY_MULTI, replica->number);
     while (kv_scan_next(&rows))
         if (cn_row_sum(seed, CN_FAMILY_MULTI, rows.key, rows.value, &facts, &one))
             content_sum_add(&found, &one);
@@ -472,14 +466,12 @@ void salvage_replica_verify(struct salvage_replica *replica, const struct uuid *
     bool matches = matches_checksum(replica, &sum, cluster) && has_sum;
     bool is_sound = matches && !uuid_is_zero(cluster);
     if (!is_sound) { /* damage counts, and must be at known places and explain a mismatch */
-        struct cn_key first = cn_key_chain(replica->number);
-        struct cn_key end = cn_key_chain(replica->number + 1);
         bool has_list = false;
         add_gaps(replica, &store->lost, &replica->unreadable);
-        is_sound =
-            read_lacking(replica, &has_list) && !store->has_lost_writes && !store->may_lack_files &&
-            (matches || !has_sum || has_list || replica->unreadable.count > 0 ||
-             cn_gaps_meet(&store->lost, CN_FAMILY_MULTI, cn_key_slice(&first), cn_key_slice(&end)));
+        is_sound = read_lacking(replica, &has_list) && !store->has_lost_writes &&
+                   !store->may_lack_files &&
+                   (matches || !has_sum || has_list || replica->unreadable.count > 0 ||
+                    cn_gaps_meet_chain(&store->lost, CN_FAMILY_MULTI, replica->number));
     }
     replica->is_trusted = is_sound && replica->row.is_complete && !replica->row.is_syncing;
     if (!read_losses(replica))

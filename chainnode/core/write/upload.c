@@ -105,10 +105,7 @@ static void watch_row(struct cn_core *core, struct cn_chain *chain, struct slice
 
 static enum err watch_chain(struct cn_core *core, struct cn_chain *chain)
 {
-    struct cn_key from = cn_key_chain(chain->id);
-    struct cn_key to = cn_key_chain(chain->id + 1);
-    struct kv_scan rows =
-        kv_scan_begin(&core->kv, CN_FAMILY_UPLOADS, cn_key_slice(&from), cn_key_slice(&to));
+    struct kv_scan rows = cn_scan_chain(&core->kv, CN_FAMILY_UPLOADS, chain->id);
     while (kv_scan_next(&rows)) {
         struct cn_upload_row row;
         if (rows.key.length != 20 || !cn_upload_row_decode(rows.value, &row)) {
@@ -207,10 +204,7 @@ static void drop_upload(struct cn_core *core, struct cn_chain *chain,
 
 enum err cn_multi_watch(struct cn_core *core, struct cn_chain *chain)
 {
-    struct cn_key from = cn_key_chain(chain->id);
-    struct cn_key to = cn_key_chain(chain->id + 1);
-    struct kv_scan rows =
-        kv_scan_begin(&core->kv, CN_FAMILY_MULTI, cn_key_slice(&from), cn_key_slice(&to));
+    struct kv_scan rows = cn_scan_chain(&core->kv, CN_FAMILY_MULTI, chain->id);
     uint64_t obeyed = core->map_version;
     while (kv_scan_next(&rows)) {
         struct cn_multi_key name;
