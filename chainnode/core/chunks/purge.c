@@ -96,7 +96,8 @@ static void revoke_in(struct list_node *purges, uint32_t chain, const struct cn_
     LIST_FOREACH_SAFE (node, purges) {
         struct cn_purge *purge = CONTAINER_OF(node, struct cn_purge, node);
         struct cn_references references = cn_references_of_value(value);
-        if (purge->chain != chain || !cn_references_find(&references, purge->upload))
+        struct cn_reference wanted = {.upload = purge->upload};
+        if (purge->chain != chain || !cn_references_find(&references, wanted))
             continue;
         struct cn_key key = cn_key_upload(chain, purge->upload);
         kv_batch_delete(batch, CN_FAMILY_PURGE, cn_key_slice(&key));

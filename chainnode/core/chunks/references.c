@@ -103,11 +103,11 @@ bool cn_references_next(struct cn_references *references, struct cn_reference *r
     return !id128_is_none(next.upload);
 }
 
-bool cn_references_find(struct cn_references *references, struct id128 upload)
+bool cn_references_find(struct cn_references *references, struct cn_reference wanted)
 {
     struct cn_reference reference;
     while (cn_references_next(references, &reference))
-        if (id128_equal(reference.upload, upload))
+        if (id128_equal(reference.upload, wanted.upload) && reference.count >= wanted.count)
             return true;
     return false;
 }

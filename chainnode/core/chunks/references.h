@@ -37,8 +37,9 @@ bool cn_references_of_record(unsigned family, struct slice key, struct slice val
 struct cn_references cn_references_of_value(const struct cn_object_state *value);
 /* False: there are no more. Parts without chunks are skipped. */
 bool cn_references_next(struct cn_references *references, struct cn_reference *ret_reference);
-/* Iterates until it meets the upload. False: it is not among the rest. */
-bool cn_references_find(struct cn_references *references, struct id128 upload);
+/* Iterates until it meets the upload with at least that many chunks. False: it is not among the
+ * rest. */
+bool cn_references_find(struct cn_references *references, struct cn_reference wanted);
 
 bool cn_value_has_chunks(const struct cn_object_state *value);
 /* Whether two states of a key share their chunks: the newer then refers to all of the older's. */

@@ -52,15 +52,6 @@ static void describe(const struct kv_scan *record, struct cn_owner *owner)
                                    .id = key.is_version ? key.id : (struct origin){0}};
 }
 
-static bool includes(struct cn_references *references, struct cn_reference wanted)
-{
-    struct cn_reference reference;
-    while (cn_references_next(references, &reference))
-        if (id128_equal(reference.upload, wanted.upload) && reference.count >= wanted.count)
-            return true;
-    return false;
-}
-
 struct kv_scan cn_place_scan(const struct kv *kv, enum cn_place place, uint32_t chain,
                              uint64_t bucket, struct slice key, const struct cn_key *from)
 {
@@ -107,7 +98,7 @@ static bool may_be_in(struct search *search, enum cn_place place)
         }
         struct cn_references references;
         bool is_decoded = cn_references_of_record(family, records.key, records.value, &references);
-        search->is_certain = is_decoded && includes(&references, search->wanted);
+        search->is_certain = is_decoded && cn_references_find(&references, search->wanted);
         is_found = search->is_certain || !is_decoded || references.is_corrupt;
         search->records++;
     }

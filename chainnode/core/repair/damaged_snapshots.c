@@ -19,16 +19,6 @@ struct lifetime {
     unsigned work;
 };
 
-static bool has_chunk(const struct cn_object_state *state, struct cn_reference wanted)
-{
-    struct cn_references references = cn_references_of_value(state);
-    struct cn_reference reference;
-    while (cn_references_next(&references, &reference))
-        if (id128_equal(reference.upload, wanted.upload) && reference.count >= wanted.count)
-            return true;
-    return false;
-}
-
 static enum err add_record(const struct kv_scan *record, struct lifetime *life)
 {
     struct cn_object_key key;
@@ -36,7 +26,8 @@ static enum err add_record(const struct kv_scan *record, struct lifetime *life)
     if (!cn_object_key_decode(record->key, &key) ||
         !cn_object_state_of_row(buf_copy(record->value), &state))
         return ERR_CORRUPT;
-    if (has_chunk(&state, life->wanted)) {
+    struct cn_references references = cn_references_of_value(&state);
+    if (cn_references_find(&references, life->wanted)) {
         struct origin ended = origin_is_none(key.ended) ? CN_ENDED_LAST : key.ended;
         if (origin_compare(state.version, life->from) < 0)
             life->from = state.version;

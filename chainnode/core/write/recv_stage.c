@@ -38,8 +38,8 @@ static bool is_current_value(struct cn_core *core, const struct cn_chain *chain,
     if (err != ERR_OK && err != ERR_CORRUPT)
         cn_disk_failed(core, err);
     struct cn_references references = cn_references_of_value(&newest);
-    bool is_found =
-        err == ERR_OK && newest.exists && cn_references_find(&references, update->stage.upload);
+    struct cn_reference wanted = {.upload = update->stage.upload};
+    bool is_found = err == ERR_OK && newest.exists && cn_references_find(&references, wanted);
     cn_object_state_release(&newest);
     return is_found;
 }
