@@ -2,6 +2,7 @@
 
 #include "chainnode/core/chunks/references.h"
 #include "chainnode/core/format/kept_key.h"
+#include "chainnode/core/format/key_list.h"
 #include "chainnode/core/format/rows_codec.h"
 #include "chainnode/core/format/rows_multi.h"
 #include "chainnode/core/format/rows_version.h"
@@ -79,10 +80,8 @@ struct kv_scan cn_place_scan(const struct kv *kv, enum cn_place place, uint32_t 
 static void stop_at(struct search *search, struct slice key)
 {
     search->is_incomplete = true;
-    if (search->from != NULL && key.length <= sizeof search->from->bytes) {
-        memcpy(search->from->bytes, key.data, key.length);
-        search->from->length = key.length;
-    }
+    if (search->from != NULL && key.length <= sizeof search->from->bytes)
+        cn_key_set(search->from, key);
 }
 
 static bool may_be_in(struct search *search, enum cn_place place)

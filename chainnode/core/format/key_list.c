@@ -13,6 +13,15 @@ void cn_key_set(struct cn_key *key, struct slice bytes)
     key->length = bytes.length;
 }
 
+struct cn_key cn_key_in_chain(uint32_t chain, struct slice key)
+{
+    PRE(key.length >= sizeof chain);
+    struct cn_key moved;
+    cn_key_set(&moved, key);
+    bytes_put_u32(moved.bytes, chain);
+    return moved;
+}
+
 static void put_length(uint8_t *at, size_t length)
 {
     at[0] = (uint8_t)(length >> 8);

@@ -44,5 +44,7 @@ bool cn_key_list_next(struct cn_key_reader *reader);
 bool cn_key_is_listable(uint32_t chain, unsigned family, struct slice key, struct slice end);
 
 void cn_key_set(struct cn_key *key, struct slice bytes);
+/* The same key in another chain. */
+struct cn_key cn_key_in_chain(uint32_t chain, struct slice key);
 
 #endif

@@ -2,6 +2,7 @@
 
 #include "base/features.h"
 #include "chainnode/core/format/kept_key.h"
+#include "chainnode/core/format/key_list.h"
 #include "chainnode/core/format/rows_sum.h"
 #include "chainnode/core/integrity/counts.h"
 #include "chainnode/core/integrity/proof.h"
@@ -54,7 +55,7 @@ void cn_content_row(struct cn_core *core, struct cn_chain *chain, unsigned famil
     content_sum_add(&twin->seen, &delta);
     if (!cn_twin_gets(twin, family, name))
         return;
-    struct cn_key copy = cn_twin_key(twin, name);
+    struct cn_key copy = cn_key_in_chain(twin->half->id, name);
     (void)count_row(core, twin->half, family, cn_key_slice(&copy), row, is_there);
 }
 

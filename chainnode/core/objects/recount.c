@@ -1,6 +1,7 @@
 #include "chainnode/core/objects/recount.h"
 
 #include "base/features.h"
+#include "chainnode/core/format/key_list.h"
 #include "chainnode/core/format/rows_codec.h"
 #include "chainnode/core/format/rows_sum.h"
 #include "chainnode/core/integrity/content.h"
@@ -113,8 +114,7 @@ static enum err scan_family(struct cn_core *core, const struct cn_chain *chain,
             break;
         }
         cn_tally_add(core, chain, tally, tally->family, rows.key, facts.bytes, true);
-        memcpy(tally->cursor.bytes, rows.key.data, rows.key.length);
-        tally->cursor.length = rows.key.length;
+        cn_key_set(&tally->cursor, rows.key);
         budget->records++;
         budget->bytes += rows.key.length + rows.value.length;
     }

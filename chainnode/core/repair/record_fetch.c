@@ -1,6 +1,7 @@
 #include "chainnode/core/repair/record_fetch.h"
 
 #include "base/bytes.h"
+#include "chainnode/core/format/key_list.h"
 #include "chainnode/core/format/rows_sum.h"
 #include "chainnode/core/integrity/donor.h"
 #include "chainnode/core/integrity/sync_rows.h"
@@ -10,14 +11,6 @@
 #include "chainnode/core/state/record_facts.h"
 #include "chainnode/core/state/state.h"
 #include "placement/placement.h"
-
-static struct cn_key in_chain(struct slice key, uint32_t chain)
-{
-    struct cn_key moved = {.length = key.length};
-    memcpy(moved.bytes, key.data, key.length);
-    bytes_put_u32(moved.bytes, chain);
-    return moved;
-}
 
 /* Of records that lie under an ancestor's number, those of the chain, under its own. */
 static struct buf *take_share(const struct cn_core *core, const struct cn_chain *chain,
@@ -58,9 +51,9 @@ static enum err pack_from_ancestor(struct cn_core *core, const struct wire_recor
     if (chain == NULL || ancestor == NULL || fetch->to.length < sizeof chain->id ||
         fetch->to.length > sizeof ret_next->bytes)
         return ERR_NOT_FOUND;
-    struct cn_key from = in_chain(fetch->from, ancestor->id);
+    struct cn_key from = cn_key_in_chain(ancestor->id, fetch->from);
     struct cn_key to =
-        in_chain(fetch->to, ancestor->id + bytes_get_u32(fetch->to.data) - chain->id);
+        cn_key_in_chain(ancestor->id + bytes_get_u32(fetch->to.data) - chain->id, fetch->to);
     struct buf *records = NULL;
     enum err err = cn_sync_pack_readable(core, fetch->family, cn_key_slice(&from),
                                          cn_key_slice(&to), &records, ret_next);

@@ -1,6 +1,7 @@
 #include "chainnode/core/resync/old_copy.h"
 
 #include "chainnode/core/chunks/purge.h"
+#include "chainnode/core/format/key_list.h"
 #include "chainnode/core/format/rows_codec.h"
 #include "chainnode/core/format/rows_sum.h"
 #include "chainnode/core/integrity/counts.h"
@@ -132,8 +133,7 @@ enum err cn_rows_delete_some(struct cn_core *core, uint32_t chain, unsigned fami
         count++;
         if (key.length > sizeof cursor->bytes)
             continue; /* no key of this chain: the next walk begins before it */
-        memcpy(cursor->bytes, key.data, key.length);
-        cursor->length = key.length;
+        cn_key_set(cursor, key);
     }
     enum err err = kv_iterator_err(&core->kv, rows);
     core->kv.ops->iterator_free(rows);

@@ -46,12 +46,6 @@ static void send_begin(struct cn_core *core, struct cn_chain *chain)
     begin->reason = (uint8_t)CN_RETURN(chain)->reason;
 }
 
-static void set_cursor(struct cn_source *source, struct slice key)
-{
-    memcpy(source->cursor, key.data, key.length);
-    source->cursor_length = key.length;
-}
-
 /* The base is what is surely in the rows (settled); all that follows is sent live. */
 static void begin_copy(struct cn_core *core, struct cn_chain *chain)
 {
@@ -77,8 +71,7 @@ static void begin_copy(struct cn_core *core, struct cn_chain *chain)
     source->durable = source->base.lsn;
     source->progress_us = core->now_us;
     source->range_us = core->now_us;
-    struct cn_key first = cn_key_chain(chain->id);
-    set_cursor(source, cn_key_slice(&first));
+    source->cursor = cn_key_chain(chain->id);
     TRACE(&core->options.trace, "chain %u epoch %llu: copy %llu to node %u begins at %llu.%llu",
           chain->id, (unsigned long long)chain->epoch, (unsigned long long)source->sync,
           chain->row.joiner.node, (unsigned long long)source->base.epoch,
@@ -203,9 +196,9 @@ static void fill_range(struct cn_core *core, const struct cn_chain *chain,
                        struct cn_sync_message *range, struct slice to, bool is_last)
 {
     const struct cn_source *source = &chain->source;
-    range->bounds = mem_alloc(source->cursor_length + to.length);
-    memcpy(range->bounds, source->cursor, source->cursor_length);
-    memcpy(range->bounds + source->cursor_length, to.data, to.length);
+    range->bounds = mem_alloc(source->cursor.length + to.length);
+    memcpy(range->bounds, source->cursor.bytes, source->cursor.length);
+    memcpy(range->bounds + source->cursor.length, to.data, to.length);
     range->items = (struct wire_sync_items){
         .chain = chain->id,
         .epoch = chain->epoch,
@@ -214,8 +207,8 @@ static void fill_range(struct cn_core *core, const struct cn_chain *chain,
         .sync = source->sync,
         .number = source->next_number,
         .family = (uint8_t)cn_sync_family(source->step),
-        .from = slice_of(range->bounds, source->cursor_length),
-        .to = slice_of(range->bounds + source->cursor_length, to.length),
+        .from = slice_of(range->bounds, source->cursor.length),
+        .to = slice_of(range->bounds + source->cursor.length, to.length),
         .as_of = chain->settled,
         .last = is_last,
     };
@@ -246,7 +239,7 @@ static void end_at_damage(struct cn_core *core, struct cn_chain *chain, const st
     source->is_damaged = true;
     cn_chain_changed(chain);
     source->step = step;
-    set_cursor(source, cn_key_slice(key));
+    source->cursor = *key;
     cn_entries_trim(core, chain);
     cn_sync_damage(
         core, chain, cn_sync_family(step), cn_key_slice(key),
@@ -262,8 +255,8 @@ static void look_at_damage(struct cn_core *core, struct cn_chain *chain)
 {
     const struct cn_source *source = &chain->source;
     struct buf *value = NULL;
-    enum err err = kv_get(&core->kv, cn_sync_family(source->step),
-                          slice_of(source->cursor, source->cursor_length), &value);
+    enum err err =
+        kv_get(&core->kv, cn_sync_family(source->step), cn_key_slice(&source->cursor), &value);
     buf_unref(value);
     if (err == ERR_OK) {
         cn_source_end(chain);
@@ -355,7 +348,7 @@ static bool send_next(struct cn_core *core, struct cn_chain *chain)
     struct cn_key next;
     struct buf *rows;
     bool is_summed = is_summed_now(chain);
-    struct slice from = slice_of(source->cursor, source->cursor_length);
+    struct slice from = cn_key_slice(&source->cursor);
     struct slice to = cn_key_slice(&end);
     if (is_summed) {
         from = ranges->items[source->probe].from;
@@ -404,11 +397,10 @@ static bool send_next(struct cn_core *core, struct cn_chain *chain)
     cn_pace_sent(core, chain, rows->length);
     source->next_number++;
     if (is_family_done) {
-        struct cn_key first = cn_key_chain(chain->id);
-        set_cursor(source, cn_key_slice(&first));
+        source->cursor = cn_key_chain(chain->id);
         source->step++;
     } else {
-        set_cursor(source, cn_key_slice(&next));
+        source->cursor = next;
     }
     source->is_all_sent = is_last;
     return true;

@@ -2,6 +2,7 @@
 
 #include "base/features.h"
 #include "chainnode/core/chunks/references.h"
+#include "chainnode/core/format/key_list.h"
 #include "chainnode/core/format/rows_codec.h"
 #include "chainnode/core/format/rows_version.h"
 #include "chainnode/core/objects/cuts.h"
@@ -114,8 +115,7 @@ static enum err walk(struct round *round, const struct cn_cut_list *list)
             records.err = ERR_CORRUPT;
             break;
         }
-        memcpy(pass->cursor.bytes, records.key.data, records.key.length);
-        pass->cursor.length = records.key.length;
+        cn_key_set(&pass->cursor, records.key);
         records.err = may_work(round) ? visit(round, list, &records) : ERR_BUSY;
     }
     return kv_scan_end(&records);

@@ -2,6 +2,7 @@
 
 #include "base/bytes.h"
 #include "base/kv_gap.h"
+#include "chainnode/core/format/key_list.h"
 #include "chainnode/core/format/rows_codec.h"
 #include "chainnode/core/format/rows_multi.h"
 #include "chainnode/core/format/rows_sum.h"
@@ -199,8 +200,7 @@ static bool look(struct cn_core *core, struct cn_chain *chain, enum err *err)
             rows.err = ERR_CORRUPT;
             break;
         }
-        memcpy(prune->cursor.bytes, rows.key.data, rows.key.length);
-        prune->cursor.length = rows.key.length;
+        cn_key_set(&prune->cursor, rows.key);
         seen++;
         prune->seen += cn_is_summed(family) ? 1 : 0;
         if (admission.update.kind == WIRE_ENTRY_NOTE ||

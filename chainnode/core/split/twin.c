@@ -7,6 +7,7 @@
 #include "chainnode/core/chunks/references.h"
 #include "chainnode/core/chunks/release.h"
 #include "chainnode/core/chunks/structs.h"
+#include "chainnode/core/format/key_list.h"
 #include "chainnode/core/format/rows_codec.h"
 #include "chainnode/core/format/rows_sum.h"
 #include "chainnode/core/integrity/bad_chunks.h"
@@ -183,9 +184,9 @@ static bool is_followed(const struct cn_twin *twin, const struct cn_update *upda
 static void follow(struct cn_core *core, const struct cn_twin *twin, struct kv_batch *batch,
                    const struct kv_op *op)
 {
-    struct cn_key key = cn_twin_key(twin, op->key);
+    struct cn_key key = cn_key_in_chain(twin->half->id, op->key);
     if (op->kind == KV_OP_DELETE_RANGE) {
-        struct cn_key end = cn_twin_key(twin, op->value);
+        struct cn_key end = cn_key_in_chain(twin->half->id, op->value);
         kv_batch_delete_range(batch, op->family, cn_key_slice(&key), cn_key_slice(&end));
         return;
     }
@@ -287,7 +288,7 @@ static bool see_row(const struct cn_core *core, struct cn_twin *twin, unsigned f
 static void put_copy(const struct cn_twin *twin, unsigned family, struct slice key,
                      struct slice value, struct kv_batch *batch)
 {
-    struct cn_key copy = cn_twin_key(twin, key);
+    struct cn_key copy = cn_key_in_chain(twin->half->id, key);
     struct buf *payload = buf_copy(value);
     kv_batch_put(batch, family, cn_key_slice(&copy), slice_of(NULL, 0), payload);
     buf_unref(payload);
@@ -301,7 +302,7 @@ static bool copy_row(struct cn_core *core, struct cn_twin *twin, unsigned family
         cn_release_follow_attempt(core, key, twin->half->id, batch);
     if (!cn_is_summed(family))
         return true;
-    struct cn_key copy = cn_twin_key(twin, key);
+    struct cn_key copy = cn_key_in_chain(twin->half->id, key);
     struct content_sum sum;
     struct cn_row_facts row;
     if (!cn_row_sum(core->content_seed, family, cn_key_slice(&copy), value, &row, &sum))
@@ -332,8 +333,7 @@ static enum err copy_rows(struct cn_core *core, struct cn_chain *chain, struct k
             rows.err = ERR_CORRUPT;
             break;
         }
-        memcpy(twin->cursor.bytes, rows.key.data, rows.key.length);
-        twin->cursor.length = rows.key.length;
+        cn_key_set(&twin->cursor, rows.key);
         spend(budget, is_taken ? rows.key.length + rows.value.length : 1);
         twin->has_value = is_taken && family != CN_FAMILY_SESSIONS && family != CN_FAMILY_TOKENS;
         twin->value = 0;

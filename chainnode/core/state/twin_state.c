@@ -26,12 +26,3 @@ bool cn_twin_gets(const struct cn_twin *twin, unsigned family, struct slice key)
 {
     return twin->is_following || (cn_row_is_chain_wide(family, key) && !PLANTED(R56_HALF_WITHOUT));
 }
-
-struct cn_key cn_twin_key(const struct cn_twin *twin, struct slice key)
-{
-    struct cn_key copy = {.length = key.length};
-    PRE(key.length >= 4 && key.length <= sizeof copy.bytes);
-    memcpy(copy.bytes, key.data, key.length);
-    bytes_put_u32(copy.bytes, twin->half->id);
-    return copy;
-}

@@ -32,8 +32,6 @@ struct cn_twin {
 unsigned cn_twin_family(unsigned step);
 /* `key` as the old chain has it. */
 bool cn_twin_has(const struct cn_twin *twin, unsigned family, struct slice key);
-/* The same row in the twin. */
-struct cn_key cn_twin_key(const struct cn_twin *twin, struct slice key);
 /* Does a row of the entry that is being written belong to the upper half too? */
 bool cn_twin_gets(const struct cn_twin *twin, unsigned family, struct slice key);
 

@@ -84,8 +84,7 @@ struct cn_source {
     uint64_t acked_number;
     uint64_t items_sent; /* messages, in whatever form and however often */
     unsigned step;       /* index in the order of families */
-    uint8_t cursor[CN_KEY_BYTES_MAX];
-    size_t cursor_length;
+    struct cn_key cursor;
     bool is_all_sent;
     bool is_bulk_durable;
     bool is_handover;      /* phase 2: nothing commits that the joiner does not hold (R21) */
