@@ -196,6 +196,21 @@ bool cn_state_row_decode(struct slice value, struct cn_state_row *ret_row)
     return true;
 }
 
+enum err cn_state_row_get(const struct kv *kv, uint32_t chain, struct cn_state_row *ret_row)
+{
+    struct cn_key key = cn_key_state(chain);
+    struct buf *value;
+    *ret_row = (struct cn_state_row){0};
+    enum err err = kv_get(kv, CN_FAMILY_META, cn_key_slice(&key), &value);
+    if (err != ERR_OK)
+        return err;
+    if (value == NULL)
+        return ERR_NOT_FOUND;
+    bool is_good = cn_state_row_decode(buf_slice(value), ret_row);
+    buf_unref(value);
+    return is_good ? ERR_OK : ERR_CORRUPT;
+}
+
 void cn_state_row_put(struct kv_batch *batch, uint32_t chain, const struct cn_state_row *row)
 {
     uint8_t value[STATE_BYTES] = {FORMAT};

@@ -23,6 +23,8 @@ struct kv_scan cn_scan_chain(const struct kv *kv, unsigned family, uint32_t chai
  */
 #define CN_SESSION_FLOOR_ALL UINT64_MAX
 bool cn_state_row_decode(struct slice value, struct cn_state_row *ret_row);
+/* NOT_FOUND: the store has nothing of the chain. */
+enum err cn_state_row_get(const struct kv *kv, uint32_t chain, struct cn_state_row *ret_row);
 void cn_state_row_put(struct kv_batch *batch, uint32_t chain, const struct cn_state_row *row);
 /* The store may keep an inline value of at least this size outside of the object's record (D79). */
 enum { CN_OUTSIDE_BYTES_MIN = 512 };

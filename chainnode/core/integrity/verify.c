@@ -470,16 +470,10 @@ enum err cn_verifier_step(struct cn_verifier *verifier, uint32_t rows_max, bool 
 static enum err read_state(struct cn_verifier *verifier)
 {
     struct cn_verified *result = &verifier->result;
-    struct cn_key key = cn_key_state(result->chain);
-    struct buf *value;
-    enum err err = kv_get(&verifier->kv, CN_FAMILY_META, cn_key_slice(&key), &value);
-    if (err != ERR_OK || value == NULL)
-        return err;
     struct cn_state_row state;
-    bool is_sound = cn_state_row_decode(buf_slice(value), &state);
-    buf_unref(value);
-    if (!is_sound)
-        return ERR_CORRUPT;
+    enum err err = cn_state_row_get(&verifier->kv, result->chain, &state);
+    if (err != ERR_OK)
+        return err == ERR_NOT_FOUND ? ERR_OK : err;
     result->has_chain = true;
     result->is_syncing = state.is_syncing || !state.is_complete;
     result->position = state.committed;

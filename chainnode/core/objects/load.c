@@ -123,28 +123,11 @@ static enum err walk_pending(struct cn_core *core, struct cn_chain *chain, struc
     return err;
 }
 
-static enum err load_state(struct cn_core *core, struct cn_chain *chain,
-                           struct cn_state_row *ret_row)
-{
-    struct cn_key key = cn_key_state(chain->id);
-    struct buf *value;
-    enum err err = kv_get(&core->kv, CN_FAMILY_META, cn_key_slice(&key), &value);
-    if (err != ERR_OK)
-        return err;
-    if (value == NULL) {
-        *ret_row = (struct cn_state_row){0};
-        return ERR_NOT_FOUND;
-    }
-    bool is_good = cn_state_row_decode(buf_slice(value), ret_row);
-    buf_unref(value);
-    return is_good ? ERR_OK : ERR_CORRUPT;
-}
-
 enum err cn_load_summary(struct cn_core *core, struct cn_chain *chain)
 {
     PRE(chain->stores_in_flight == 0);
     struct cn_state_row row;
-    enum err err = load_state(core, chain, &row);
+    enum err err = cn_state_row_get(&core->kv, chain->id, &row);
     if (err == ERR_NOT_FOUND) { /* it never reached the disk, or was deleted there (R44) */
         struct origin none = {0};
         cn_entries_reset(core, chain, none, 0);
@@ -184,7 +167,7 @@ enum err cn_load_summary(struct cn_core *core, struct cn_chain *chain)
 enum err cn_load_log(struct cn_core *core, struct cn_chain *chain)
 {
     struct cn_state_row row;
-    enum err err = load_state(core, chain, &row);
+    enum err err = cn_state_row_get(&core->kv, chain->id, &row);
     if (err != ERR_OK)
         return err == ERR_NOT_FOUND ? ERR_CORRUPT : err;
     cn_entries_reset(core, chain, row.committed, row.digest);

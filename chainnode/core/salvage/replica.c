@@ -498,11 +498,7 @@ void salvage_replica_init(struct salvage_replica *replica, const struct salvage_
                           uint32_t chain, uint32_t number)
 {
     *replica = (struct salvage_replica){.store = store, .chain = chain, .number = number};
-    struct cn_key key = cn_key_state(number);
-    struct buf *record;
-    if (kv_get(&store->kv, CN_FAMILY_META, cn_key_slice(&key), &record) == ERR_OK && record != NULL)
-        (void)cn_state_row_decode(buf_slice(record), &replica->row);
-    buf_unref(record);
+    (void)cn_state_row_get(&store->kv, number, &replica->row);
     (void)cn_lineage_read(&store->kv, number, &replica->lineage);
 }
 
