@@ -117,14 +117,6 @@ enum err cn_core_new(const struct cn_options *options, uint64_t seed, uint64_t n
     list_init(&CN_FRAGMENT_STATE(core)->fetches);
     CN_FRAGMENT_STATE(core)->due_us = UINT64_MAX;
     cn_txns_init(core);
-    map_init(&core->chains);
-    map_init(&core->peers);
-    map_init(&core->buckets);
-    map_init(&CN_QUOTAS(core)->buckets);
-    map_init(&CN_WRITERS(core)->upload_watches);
-    map_init(&CN_RESCUE(core)->set_aside);
-    map_init(&CN_RESCUE(core)->folders);
-    map_init(&CN_RESCUE(core)->readers);
     core->now_us = now_us;
     /* Nodes that start together do not beat together. */
     CN_HEARTBEAT(core)->next_beat_us =

@@ -178,8 +178,7 @@ bool cn_lost_history_is_stored(const struct cn_core *core, uint64_t chain)
 void cn_lost_history_report(struct cn_core *core, struct wire_coding_report *report)
 {
     struct wire_lost_fragments *items = NULL;
-    struct map by_chain;
-    map_init(&by_chain);
+    struct map by_chain = {0};
     LIST_FOREACH (link, &cn_holder(core)->slots) {
         const struct cn_slot *slot = CN_SLOT_OF(link);
         size_t cursor = 0;

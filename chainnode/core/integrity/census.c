@@ -82,10 +82,7 @@ static void release(struct map *map)
 
 struct cn_census *cn_census_new(void)
 {
-    struct cn_census *census = mem_calloc(1, sizeof *census);
-    map_init(&census->known);
-    map_init(&census->searched);
-    return census;
+    return mem_calloc(1, sizeof(struct cn_census));
 }
 
 void cn_census_free(struct cn_census *census)
@@ -207,7 +204,6 @@ bool cn_census_is_unclear(struct cn_census *census)
         if (census->cells[i].is_searched)
             census->cells[i] = (struct cell){0};
     release(&census->searched);
-    map_init(&census->searched);
     /* A short cell most likely lacks a chunk. In any other, unnamed chunks may make up for one. */
     unsigned count = choose_cells(census, is_short, CELLS_SEARCHED);
     count += choose_cells(census, differs, CELLS_SEARCHED - count);

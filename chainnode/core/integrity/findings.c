@@ -73,7 +73,6 @@ struct cn_findings *cn_findings_new(const struct kv *kv, uint32_t chain)
     struct cn_findings *findings = mem_calloc(1, sizeof *findings);
     findings->kv = *kv;
     findings->chain = chain;
-    map_init(&findings->uploads);
     struct kv_scan listed = cn_bad_keys_scan(kv, chain, chain + 1);
     struct cn_chunk_name name;
     while (kv_scan_next(&listed))

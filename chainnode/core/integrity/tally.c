@@ -17,7 +17,6 @@ struct cn_tally *cn_tally_begin(struct cn_chain *chain, enum cn_tally_kind kind,
     tally->kind = kind;
     tally->family = kind == CN_TALLY_PARTS ? CN_FAMILY_MULTI : CN_FAMILY_OBJECTS;
     tally->cursor = cn_key_chain(chain->id);
-    map_init(&tally->buckets);
     CN_TALLIES(chain)[kind] = tally;
     return tally;
 }

@@ -303,7 +303,6 @@ static void queue_lost(struct cn_core *core, struct cn_bad_chunks *bad)
     bad->round_us = core->now_us;
     bad->round_map = core->map_version;
     map_release(&bad->skipped);
-    map_init(&bad->skipped);
     for (uint32_t i = 0; i < bad->count; i++)
         if (bad->items[i]->state == CN_BAD_LOST)
             bad->items[i]->state = CN_BAD_QUEUED;

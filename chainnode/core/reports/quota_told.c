@@ -191,7 +191,6 @@ static void hear(struct cn_core *core, const struct wire_room *room)
         quota = mem_calloc(1, sizeof *quota);
         quota->bucket = room->bucket;
         list_init(&quota->stale);
-        map_init(&quota->usages);
         (void)map_put(&CN_QUOTAS(core)->buckets, room->bucket, quota);
         cn_usage_touch(core, quota);
         core->is_beat_wanted = true;

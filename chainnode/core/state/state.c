@@ -14,7 +14,6 @@ struct cn_chain *cn_chain_make(struct cn_core *core, uint32_t id)
         return chain;
     chain = mem_calloc(1, core->chain_bytes);
     chain->id = id;
-    map_init(&chain->sessions);
     list_init(&chain->parked);
     list_init(&chain->txns.node);
     list_init(&chain->txns.all);

@@ -120,8 +120,7 @@ static enum err watch_chain(struct cn_core *core, struct cn_chain *chain)
 /* Drops the watches that this round did not see. */
 static void sweep_watches(struct cn_core *core)
 {
-    struct map kept;
-    map_init(&kept);
+    struct map kept = {0};
     size_t cursor = 0;
     struct cn_upload_watch *at;
     uint64_t hash;

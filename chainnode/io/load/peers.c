@@ -30,7 +30,6 @@ struct peers *peers_new(struct transport *transport, struct links *links)
     struct peers *peers = mem_calloc(1, sizeof *peers);
     peers->transport = transport;
     peers->links = links;
-    map_init(&peers->by_node);
     return peers;
 }
 
