@@ -41,7 +41,7 @@ void cn_chain_free(struct cn_core *core, struct cn_chain *chain)
     cn_cuts_end_epoch(chain);
     cn_coding_end_epoch(core, chain);
     cn_source_end(chain);
-    cn_target_end(core, chain);
+    cn_target_end(chain);
     cn_entries_drop(core, chain);
     cn_proof_drop(core, chain);
     cn_counts_drop(chain, 0);
@@ -137,7 +137,7 @@ static void become_nothing(struct cn_core *core, struct cn_chain *chain)
     chain->is_log_kept = false;
     if (has_log)
         drop_log(core, chain);
-    cn_target_end(core, chain);
+    cn_target_end(chain);
     chain->is_state_dirty = false;
     chain->is_reset_wanted = false;
     set_role(core, chain, CN_ROLE_NONE);
@@ -223,7 +223,7 @@ static void become_member(struct cn_core *core, struct cn_chain *chain, enum cn_
     if (!was_serving)
         cn_losses_load(core, chain);
     *CN_STALE_DONOR(chain) = (struct cn_stale_donor){0};
-    cn_target_end(core, chain);
+    cn_target_end(chain);
     chain->is_log_kept = false;
     set_role(core, chain, role);
     chain->inherited = chain->applied.lsn;
@@ -254,7 +254,7 @@ static void become_member(struct cn_core *core, struct cn_chain *chain, enum cn_
     if (cn_is_head(chain))
         err = cn_sessions_accept(core, chain);
     else
-        cn_sessions_end(chain);
+        chain->are_sessions_accepted = false;
     if (cn_check_read(core, err) && (gives_up || (restarts && is_recovered)))
         cn_lost_ranges_restart(core, chain, was_serving || is_prefix);
     cn_entries_trim(core, chain);

@@ -147,7 +147,7 @@ enum err cn_load_summary(struct cn_core *core, struct cn_chain *chain)
     chain->is_syncing = row.is_syncing;
     row.trust.is_damaged = row.trust.is_damaged || chain->trust.is_damaged;
     chain->trust = row.trust;
-    err = cn_lineage_load(core, chain);
+    err = cn_lineage_read(&core->kv, chain->id, CN_LINEAGE(chain));
     if (err == ERR_OK)
         err = cn_key_log_load(core, chain);
     if (err == ERR_OK)
@@ -208,12 +208,9 @@ static enum err load_purges(struct cn_core *core)
 {
     struct slice none = slice_of(NULL, 0);
     struct kv_scan rows = kv_scan_begin(&core->kv, CN_FAMILY_PURGE, none, none);
-    while (kv_scan_next(&rows)) {
-        if (!cn_purge_adopt(core, rows.key, rows.value)) {
+    while (kv_scan_next(&rows))
+        if (!cn_purge_adopt(core, rows.key, rows.value))
             rows.err = ERR_CORRUPT;
-            break;
-        }
-    }
     return kv_scan_end(&rows);
 }
 

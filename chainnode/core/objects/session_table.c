@@ -46,11 +46,6 @@ void cn_sessions_heard(struct cn_core *core, const struct wire_beat_reply *reply
     core->next_session_beat = reply->beat;
 }
 
-void cn_sessions_end(struct cn_chain *chain)
-{
-    chain->are_sessions_accepted = false;
-}
-
 static enum err load_rows(struct cn_core *core, struct cn_chain *chain)
 {
     struct kv_scan rows = cn_scan_chain(&core->kv, CN_FAMILY_SESSIONS, chain->id);

@@ -7,7 +7,6 @@
 
 /* Notes which session ids the masters have issued (R63). */
 void cn_sessions_heard(struct cn_core *core, const struct wire_beat_reply *reply);
-void cn_sessions_end(struct cn_chain *chain);
 /* Loads every session row and lays the pending entries over it: a new head (R11). */
 enum err cn_sessions_accept(struct cn_core *core, struct cn_chain *chain);
 void cn_session_accepted(struct cn_core *core, struct cn_chain *chain,

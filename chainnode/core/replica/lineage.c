@@ -28,11 +28,6 @@ enum err cn_lineage_read(const struct kv *kv, uint32_t chain, struct cn_lineage 
     return err;
 }
 
-enum err cn_lineage_load(struct cn_core *core, struct cn_chain *chain)
-{
-    return cn_lineage_read(&core->kv, chain->id, CN_LINEAGE(chain));
-}
-
 void cn_lineage_put(struct cn_chain *chain, uint64_t restart_epoch, uint32_t splits,
                     struct kv_batch *batch)
 {

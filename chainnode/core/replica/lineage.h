@@ -9,7 +9,6 @@
 #include "chainnode/core/replica/structs.h"
 
 enum err cn_lineage_read(const struct kv *kv, uint32_t chain, struct cn_lineage *ret_lineage);
-enum err cn_lineage_load(struct cn_core *core, struct cn_chain *chain);
 /* The chain was neither split nor restarted by an operator since this copy was written. */
 bool cn_lineage_is_current(const struct cn_chain *chain);
 /* The node takes a role: from the next batch on the copy belongs to the history of the row. */

@@ -27,9 +27,8 @@
 
 enum { COPY_AGAIN_US = 1000000 }; /* after one whose rows were not those of the tail */
 
-void cn_target_end(struct cn_core *core, struct cn_chain *chain)
+void cn_target_end(struct cn_chain *chain)
 {
-    (void)core;
     for (unsigned i = 0; i < CN_SYNC_WINDOW; i++)
         cn_sync_message_release(&chain->target.queue[i]);
     buf_unref(chain->target.doubts);
@@ -57,7 +56,7 @@ static void prepare_copy(struct cn_core *core, struct cn_chain *chain,
 /* A replica that may catch up leaves its disk as it is until the source has answered (R66). */
 static void prepare(struct cn_core *core, struct cn_chain *chain, enum wire_resync_reason reason)
 {
-    cn_target_end(core, chain);
+    cn_target_end(chain);
     chain->target.state = CN_TARGET_SETTLING;
     cn_chain_touch(core, chain);
     if (reason != WIRE_RESYNC_RETURNED) {

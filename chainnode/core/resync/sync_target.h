@@ -9,7 +9,7 @@
 
 #include "chainnode/core/types/cn_internal.h"
 
-void cn_target_end(struct cn_core *core, struct cn_chain *chain);
+void cn_target_end(struct cn_chain *chain);
 void cn_target_begin(struct cn_core *core, struct cn_chain *chain);
 void cn_target_ready(struct cn_core *core, struct cn_chain *chain);
 void cn_target_idle(struct cn_core *core, struct cn_chain *chain);
