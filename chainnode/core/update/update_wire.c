@@ -12,120 +12,105 @@ enum { APPEND_OFFSET_EPOCH = 1 };
 /* Flags in `shown`, above the WIRE_VERSION_* of an UNCOVER (R177, R179). */
 enum { SHOWN_TAKES_OVER = 0x20, SHOWN_SPARES_CHUNKS = 0x40, SHOWN_ENDS_EPHEMERAL = 0x80 };
 
+/* Copies a field in the direction that the function's `is_decoding` names, so that one list of
+ * fields serves both. It never changes the side that is converted from. */
+#define PASS(in_flat, in_update)                                                                   \
+    (is_decoding ? (void)((in_update) = (in_flat)) : (void)((in_flat) = (in_update)))
+
 /* ---- the bodies: the only code that knows which field of the flat form a kind uses ---- */
 
-static void encode_value(const struct cn_value *value, struct wire_forward *flat)
+static void pass_value(struct cn_value *value, struct wire_forward *flat, bool is_decoding)
 {
-    flat->size = value->size;
-    flat->checksum = value->checksum;
-    flat->meta = value->meta;
-    flat->upload = value->upload;
-    flat->chunk_count = value->chunk_count;
-    flat->chunk_bytes = value->chunk_bytes;
-    flat->part = value->part_count;
-    flat->multi = value->multi;
-    flat->made = value->made;
-    flat->born = value->born;
-    flat->protection = value->protection;
-    flat->retain_ms = value->retain_ms;
+    PASS(flat->size, value->size);
+    PASS(flat->checksum, value->checksum);
+    PASS(flat->meta, value->meta);
+    PASS(flat->upload, value->upload);
+    PASS(flat->chunk_count, value->chunk_count);
+    PASS(flat->chunk_bytes, value->chunk_bytes);
+    PASS(flat->part, value->part_count);
+    PASS(flat->multi, value->multi);
+    PASS(flat->made, value->made);
+    PASS(flat->born, value->born);
+    PASS(flat->protection, value->protection);
+    PASS(flat->retain_ms, value->retain_ms);
 }
 
-static void decode_value(const struct wire_forward *flat, struct cn_value *value)
+static void pass_put(struct cn_put_body *put, struct wire_forward *flat, bool is_decoding)
 {
-    value->size = flat->size;
-    value->checksum = flat->checksum;
-    value->meta = flat->meta;
-    value->upload = flat->upload;
-    value->chunk_count = flat->chunk_count;
-    value->chunk_bytes = flat->chunk_bytes;
-    value->part_count = flat->part;
-    value->multi = flat->multi;
-    value->made = flat->made;
-    value->born = flat->born;
-    value->protection = flat->protection;
-    value->retain_ms = flat->retain_ms;
+    pass_value(&put->value, flat, is_decoding);
+    if ((flat->shown & SHOWN_TAKES_OVER) != 0) {
+        /* In fields of an append and of an OPEN, which a restore never has. */
+        PASS(flat->spill_upload.high, put->taken.id.epoch);
+        PASS(flat->spill_upload.low, put->taken.id.lsn);
+        PASS(flat->map_version, put->taken.ended.epoch);
+        PASS(flat->spill_checksum, put->taken.ended.lsn);
+        return;
+    }
+    PASS(flat->record, put->append.record);
+    PASS(flat->spill, put->append.spill);
+    PASS(flat->spill_upload, put->append.spill_upload);
+    PASS(flat->spill_index, put->append.spill_index);
+    PASS(flat->spill_checksum, put->append.spill_checksum);
 }
 
-/* In fields of an append and of an OPEN, which a restore never has. */
-static void encode_taken(const struct cn_kept_name *taken, struct wire_forward *flat)
-{
-    flat->shown = SHOWN_TAKES_OVER;
-    flat->spill_upload = (struct id128){taken->id.epoch, taken->id.lsn};
-    flat->map_version = taken->ended.epoch;
-    flat->spill_checksum = taken->ended.lsn;
-}
-
-static struct cn_kept_name decode_taken(const struct wire_forward *flat)
-{
-    return (struct cn_kept_name){.id = {flat->spill_upload.high, flat->spill_upload.low},
-                                 .ended = {flat->map_version, flat->spill_checksum}};
-}
-
-static void encode_body(const struct cn_update *update, struct wire_forward *flat)
+/* `shown` must be set. */
+static void pass_body(struct cn_update *update, struct wire_forward *flat, bool is_decoding)
 {
     switch (update->kind) {
     case WIRE_ENTRY_PUT:
-        encode_value(&update->put.value, flat);
-        flat->record = update->put.append.record;
-        flat->spill = update->put.append.spill;
-        flat->spill_upload = update->put.append.spill_upload;
-        flat->spill_index = update->put.append.spill_index;
-        flat->spill_checksum = update->put.append.spill_checksum;
-        if (cn_update_takes_over(update))
-            encode_taken(&update->put.taken, flat);
+        pass_put(&update->put, flat, is_decoding);
         break;
     case WIRE_ENTRY_STAGE:
     case WIRE_ENTRY_DECODED:
-        flat->upload = update->stage.upload;
-        flat->chunk_count = update->stage.index;
-        flat->checksum = update->stage.checksum;
-        flat->chunk_bytes = update->stage.chunk_bytes;
-        flat->size = update->stage.staged_bytes;
-        flat->meta = update->stage.block_table;
+        PASS(flat->upload, update->stage.upload);
+        PASS(flat->chunk_count, update->stage.index);
+        PASS(flat->checksum, update->stage.checksum);
+        PASS(flat->chunk_bytes, update->stage.chunk_bytes);
+        PASS(flat->size, update->stage.staged_bytes);
+        PASS(flat->meta, update->stage.block_table);
         break;
     case WIRE_ENTRY_ABORT:
-        flat->upload = update->abort.upload;
+        PASS(flat->upload, update->abort.upload);
         break;
     case WIRE_ENTRY_EXPIRE_SESSION:
-        flat->session = update->expire.session;
+        PASS(flat->session, update->expire.session);
         break;
     case WIRE_ENTRY_NOTE:
-        flat->chunk_count = update->note.pruned_splits;
+        PASS(flat->chunk_count, update->note.pruned_splits);
         break;
     case WIRE_ENTRY_OPEN:
-        flat->multi = update->open.multi;
-        flat->meta = update->open.meta;
-        flat->map_version = update->open.map_version;
+        PASS(flat->multi, update->open.multi);
+        PASS(flat->meta, update->open.meta);
+        PASS(flat->map_version, update->open.map_version);
         break;
     case WIRE_ENTRY_PART:
-        flat->multi = update->part.multi;
-        flat->part = update->part.item.number;
-        flat->upload = update->part.item.upload;
-        flat->chunk_count = update->part.item.chunk_count;
-        flat->chunk_bytes = update->part.item.chunk_bytes;
-        flat->size = update->part.item.size;
-        flat->checksum = update->part.item.checksum;
-        flat->meta = update->part.item.meta;
+        PASS(flat->multi, update->part.multi);
+        PASS(flat->part, update->part.item.number);
+        PASS(flat->upload, update->part.item.upload);
+        PASS(flat->chunk_count, update->part.item.chunk_count);
+        PASS(flat->chunk_bytes, update->part.item.chunk_bytes);
+        PASS(flat->size, update->part.item.size);
+        PASS(flat->checksum, update->part.item.checksum);
+        PASS(flat->meta, update->part.item.meta);
         break;
     case WIRE_ENTRY_CLOSE:
-        flat->multi = update->close.multi;
-        flat->checksum = update->close.checksum;
+        PASS(flat->multi, update->close.multi);
+        PASS(flat->checksum, update->close.checksum);
         break;
     case WIRE_ENTRY_UNCOVER:
-        flat->shown = update->uncover.next;
-        encode_value(&update->uncover.value, flat);
+        pass_value(&update->uncover.value, flat, is_decoding);
         break;
     case WIRE_ENTRY_AMEND:
-        encode_value(&update->amend.value, flat);
+        pass_value(&update->amend.value, flat, is_decoding);
         break;
     case WIRE_ENTRY_DROP_KEPT: /* in fields that the digest covers */
-        flat->multi = (struct id128){update->drop_kept.id.epoch, update->drop_kept.id.lsn};
-        flat->checksum = update->drop_kept.ended.epoch;
-        flat->size = update->drop_kept.ended.lsn;
-        flat->shown = update->drop_kept.spares_chunks ? SHOWN_SPARES_CHUNKS : 0;
+        PASS(flat->multi.high, update->drop_kept.id.epoch);
+        PASS(flat->multi.low, update->drop_kept.id.lsn);
+        PASS(flat->checksum, update->drop_kept.ended.epoch);
+        PASS(flat->size, update->drop_kept.ended.lsn);
         break;
     case WIRE_ENTRY_LOSS:
-        flat->checksum = update->loss.checksum;
+        PASS(flat->checksum, update->loss.checksum);
         break;
     case WIRE_ENTRY_DELETE:
     case WIRE_ENTRY_REMOVE:
@@ -133,78 +118,28 @@ static void encode_body(const struct cn_update *update, struct wire_forward *fla
     }
 }
 
-static void decode_body(const struct wire_forward *flat, struct cn_update *update)
+static uint8_t encode_shown(const struct cn_update *update)
 {
-    switch (update->kind) {
-    case WIRE_ENTRY_PUT:
-        decode_value(flat, &update->put.value);
-        if ((flat->shown & SHOWN_TAKES_OVER) != 0) {
-            update->put.taken = decode_taken(flat);
-            break;
-        }
-        update->put.append = (struct cn_append){.record = flat->record,
-                                                .spill = flat->spill,
-                                                .spill_upload = flat->spill_upload,
-                                                .spill_index = flat->spill_index,
-                                                .spill_checksum = flat->spill_checksum};
-        break;
-    case WIRE_ENTRY_STAGE:
-    case WIRE_ENTRY_DECODED:
-        update->stage = (struct cn_stage_body){.upload = flat->upload,
-                                               .index = flat->chunk_count,
-                                               .checksum = flat->checksum,
-                                               .chunk_bytes = flat->chunk_bytes,
-                                               .staged_bytes = flat->size,
-                                               .block_table = flat->meta};
-        break;
-    case WIRE_ENTRY_ABORT:
-        update->abort.upload = flat->upload;
-        break;
-    case WIRE_ENTRY_EXPIRE_SESSION:
-        update->expire.session = flat->session;
-        update->session = 0;
-        break;
-    case WIRE_ENTRY_NOTE: /* in a refusal or an answer to a client the field is left over */
-        update->note.pruned_splits =
-            flat->session == 0 && flat->outcome == ERR_OK ? flat->chunk_count : 0;
-        break;
-    case WIRE_ENTRY_OPEN:
-        update->open = (struct cn_open_body){
-            .multi = flat->multi, .meta = flat->meta, .map_version = flat->map_version};
-        break;
-    case WIRE_ENTRY_PART:
-        update->part.multi = flat->multi;
-        update->part.item = (struct wire_part){.number = flat->part,
-                                               .upload = flat->upload,
-                                               .chunk_count = flat->chunk_count,
-                                               .chunk_bytes = flat->chunk_bytes,
-                                               .size = flat->size,
-                                               .checksum = flat->checksum,
-                                               .meta = flat->meta};
-        break;
-    case WIRE_ENTRY_CLOSE:
-        update->close.multi = flat->multi;
-        update->close.checksum = flat->checksum;
-        break;
-    case WIRE_ENTRY_UNCOVER:
+    unsigned shown = update->kind == WIRE_ENTRY_UNCOVER ? update->uncover.next : 0;
+    if (cn_update_takes_over(update))
+        shown |= SHOWN_TAKES_OVER;
+    if (update->kind == WIRE_ENTRY_DROP_KEPT && update->drop_kept.spares_chunks)
+        shown |= SHOWN_SPARES_CHUNKS;
+    return (uint8_t)(update->ends_ephemeral ? shown | SHOWN_ENDS_EPHEMERAL : shown);
+}
+
+/* What is no plain copy of a field. Call after pass_body. */
+static void finish_body(const struct wire_forward *flat, struct cn_update *update)
+{
+    if (update->kind == WIRE_ENTRY_UNCOVER)
         update->uncover.next = flat->shown & (SHOWN_ENDS_EPHEMERAL - 1);
-        decode_value(flat, &update->uncover.value);
-        break;
-    case WIRE_ENTRY_AMEND:
-        decode_value(flat, &update->amend.value);
-        break;
-    case WIRE_ENTRY_DROP_KEPT:
-        update->drop_kept = (struct cn_drop_kept_body){.id = {flat->multi.high, flat->multi.low},
-                                                       .ended = {flat->checksum, flat->size}};
+    if (update->kind == WIRE_ENTRY_DROP_KEPT)
         update->drop_kept.spares_chunks = (flat->shown & SHOWN_SPARES_CHUNKS) != 0;
-        break;
-    case WIRE_ENTRY_LOSS:
-        update->loss.checksum = flat->checksum;
-        break;
-    case WIRE_ENTRY_DELETE:
-    case WIRE_ENTRY_REMOVE:
-        break;
-    }
+    if (update->kind == WIRE_ENTRY_EXPIRE_SESSION)
+        update->session = 0;
+    /* In a refusal or an answer to a client the field is left over. */
+    if (update->kind == WIRE_ENTRY_NOTE && (flat->session != 0 || flat->outcome != ERR_OK))
+        update->note.pruned_splits = 0;
 }
 
 /* ---- `current`: one field for the version id and all answers ---- */
@@ -265,38 +200,42 @@ static uint8_t encode_flags(const struct cn_update *update)
                      update->feed.cause << WIRE_ENTRY_CAUSE_SHIFT);
 }
 
+static void pass_update(struct cn_update *update, struct wire_forward *flat, bool is_decoding)
+{
+    PASS(flat->chain, update->chain);
+    PASS(flat->origin, update->origin);
+    PASS(flat->previous, update->previous);
+    PASS(flat->bucket, update->bucket);
+    PASS(flat->key, update->key);
+    PASS(flat->mtime_ms, update->mtime_ms);
+    PASS(flat->source_id, update->source_id);
+    PASS(flat->cut, update->cut);
+    PASS(flat->session, update->session);
+    PASS(flat->seq, update->seq);
+    PASS(flat->seq_floor, update->seq_floor);
+    PASS(flat->session_owner, update->session_owner);
+    PASS(flat->token, update->token);
+    PASS(flat->token_floor, update->token_floor);
+    PASS(flat->token_ms, update->decided_ms);
+    PASS(flat->time_ms, update->cluster_time_ms);
+    PASS(flat->history_first, update->feed.first);
+    PASS(flat->history_next, update->feed.next);
+    PASS(flat->history_bytes, update->feed.bytes);
+    PASS(flat->history_dropped, update->feed.dropped);
+    PASS(flat->change, update->feed.change);
+    pass_body(update, flat, is_decoding);
+}
+
 void cn_update_encode(const struct cn_update *update, struct wire_forward *ret_flat)
 {
     *ret_flat = (struct wire_forward){
         .kind = (uint8_t)update->kind,
-        .chain = update->chain,
-        .origin = update->origin,
-        .previous = update->previous,
-        .bucket = update->bucket,
-        .key = update->key,
-        .mtime_ms = update->mtime_ms,
-        .source_id = update->source_id,
-        .cut = update->cut,
         .outcome = update->outcome,
         .current = cn_update_current(update),
         .flags = encode_flags(update),
-        .session = update->session,
-        .seq = update->seq,
-        .seq_floor = update->seq_floor,
-        .session_owner = update->session_owner,
-        .token = update->token,
-        .token_floor = update->token_floor,
-        .token_ms = update->decided_ms,
-        .time_ms = update->cluster_time_ms,
-        .history_first = update->feed.first,
-        .history_next = update->feed.next,
-        .history_bytes = update->feed.bytes,
-        .history_dropped = update->feed.dropped,
-        .change = update->feed.change,
+        .shown = encode_shown(update),
     };
-    encode_body(update, ret_flat);
-    if (update->ends_ephemeral)
-        ret_flat->shown |= SHOWN_ENDS_EPHEMERAL;
+    pass_update((struct cn_update *)(uintptr_t)update, ret_flat, false);
 }
 
 bool cn_update_can_decode(const struct wire_forward *flat)
@@ -313,31 +252,10 @@ void cn_update_decode(const struct wire_forward *flat, struct cn_update *ret_upd
     PRE(cn_update_kind_is_known(flat->kind));
     *ret_update = (struct cn_update){
         .kind = (enum wire_entry_kind)flat->kind,
-        .chain = flat->chain,
-        .origin = flat->origin,
-        .previous = flat->previous,
-        .bucket = flat->bucket,
-        .key = flat->key,
-        .mtime_ms = flat->mtime_ms,
-        .source_id = flat->source_id,
-        .cut = flat->cut,
         .ends_ephemeral = (flat->shown & SHOWN_ENDS_EPHEMERAL) != 0,
         .outcome = (enum err)flat->outcome,
-        .session = flat->session,
-        .seq = flat->seq,
-        .seq_floor = flat->seq_floor,
-        .session_owner = flat->session_owner,
-        .token = flat->token,
-        .token_floor = flat->token_floor,
-        .decided_ms = flat->token_ms,
-        .cluster_time_ms = flat->time_ms,
         .bypasses_governance = (flat->flags & WIRE_ENTRY_BYPASSES) != 0,
-        .feed = {.first = flat->history_first,
-                 .next = flat->history_next,
-                 .bytes = flat->history_bytes,
-                 .dropped = flat->history_dropped,
-                 .change = flat->change,
-                 .cause = (uint8_t)(flat->flags >> WIRE_ENTRY_CAUSE_SHIFT),
+        .feed = {.cause = (uint8_t)(flat->flags >> WIRE_ENTRY_CAUSE_SHIFT),
                  .has_details = (flat->flags & WIRE_ENTRY_DETAILED) != 0,
                  .is_end = (flat->flags & WIRE_ENTRY_ENDS_HISTORY) != 0},
     };
@@ -345,7 +263,8 @@ void cn_update_decode(const struct wire_forward *flat, struct cn_update *ret_upd
         ret_update->version_id = flat->current;
     else
         ret_update->answer = decode_answer(flat);
-    decode_body(flat, ret_update);
+    pass_update(ret_update, (struct wire_forward *)(uintptr_t)flat, true);
+    finish_body(flat, ret_update);
 }
 
 /* Conversions copy a slice or leave it empty, so its length shows whether it was kept. */
