@@ -162,6 +162,13 @@ struct kv_scan cn_scan_chain(const struct kv *kv, unsigned family, uint32_t chai
     return kv_scan_begin(kv, family, cn_key_slice(&from), cn_key_slice(&to));
 }
 
+struct kv_scan cn_scan_bucket(const struct kv *kv, uint32_t chain, uint64_t bucket)
+{
+    struct cn_key from = cn_key_object(chain, bucket, slice_of(NULL, 0));
+    struct cn_key to = cn_key_object(chain, bucket + 1, slice_of(NULL, 0));
+    return kv_scan_heads(kv, CN_FAMILY_OBJECTS, cn_key_slice(&from), cn_key_slice(&to));
+}
+
 static struct origin get_origin(const uint8_t *in)
 {
     return (struct origin){.epoch = bytes_get_u64(in), .lsn = bytes_get_u64(in + 8)};

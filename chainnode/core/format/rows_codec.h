@@ -19,6 +19,8 @@ struct cn_key cn_key_outcome(uint32_t chain, uint64_t session, uint64_t seq);
 struct cn_key cn_key_pending(uint32_t chain, uint64_t lsn);
 /* All records that the chain has in the family. */
 struct kv_scan cn_scan_chain(const struct kv *kv, unsigned family, uint32_t chain);
+/* The heads of the chain's object records under one bucket number, which is below UINT64_MAX. */
+struct kv_scan cn_scan_bucket(const struct kv *kv, uint32_t chain, uint64_t bucket);
 /* As a session floor: each head takes the sessions that were issued before it for expired (R137).
  */
 #define CN_SESSION_FLOOR_ALL UINT64_MAX

@@ -1,5 +1,6 @@
 #include "chainnode/core/read/list_merge.h"
 
+#include "chainnode/core/format/gaps.h"
 #include "chainnode/core/format/rows_codec.h"
 #include "chainnode/core/format/rows_multi.h"
 #include "chainnode/core/format/rows_version.h"
@@ -327,10 +328,8 @@ static void open_rows(struct cn_merge *merge, struct source *source, const uint8
     struct cn_key last;
     if (end_length > 0)
         last = key_of_name(merge, chain, slice_of(end, end_length));
-    else if (list->bucket != UINT64_MAX)
-        last = cn_key_object(chain, list->bucket + 1, slice_of(NULL, 0));
     else
-        last = cn_key_chain(chain + 1);
+        last = cn_key_bucket_end(chain, list->bucket);
     unsigned family = list->uploads ? CN_FAMILY_MULTI : CN_FAMILY_OBJECTS;
     source->rows = kv_iterate_heads(merge->kv, family, cn_key_slice(&first), cn_key_slice(&last));
     if (list->uploads)

@@ -2,14 +2,14 @@
 
 #include "chainnode/core/format/rows_multi.h"
 
-static struct kv_iterator *open_rows(const struct kv *kv, const struct wire_parts_list *list)
+static struct kv_scan open_rows(const struct kv *kv, const struct wire_parts_list *list)
 {
     uint32_t after = list->after;
     struct cn_key to = cn_key_part(list->chain, list->bucket, list->key, list->multi, UINT32_MAX);
     struct cn_key from = after >= BOUND_PARTS ? to
                                               : cn_key_part(list->chain, list->bucket, list->key,
                                                             list->multi, after + 1);
-    return kv_iterate(kv, CN_FAMILY_MULTI, cn_key_slice(&from), cn_key_slice(&to));
+    return kv_scan_begin(kv, CN_FAMILY_MULTI, cn_key_slice(&from), cn_key_slice(&to));
 }
 
 static enum err read_upload(struct cn_list_task *task, const struct kv *kv)
@@ -40,14 +40,12 @@ void cn_parts_scan(struct cn_list_task *task, const struct kv *kv)
     *listed = (struct wire_parts_listed){
         .request = list->request, .chain = list->chain, .epoch = list->epoch};
     /* In this order, an upload that ends in between is gone, instead of having no parts. */
-    struct kv_iterator *rows = open_rows(kv, list);
-    enum err err = read_upload(task, kv);
-    struct slice key;
-    struct slice value;
-    while (err == ERR_OK && kv_iterator_next(kv, rows, &key, &value)) {
+    struct kv_scan rows = open_rows(kv, list);
+    rows.err = read_upload(task, kv);
+    while (kv_scan_next(&rows)) {
         struct cn_part part;
-        if (!cn_part_row_decode(value, &part)) {
-            err = ERR_CORRUPT;
+        if (!cn_part_row_decode(rows.value, &part)) {
+            rows.err = ERR_CORRUPT;
         } else if (listed->parts_count == task->limit) {
             listed->truncated = true;
             break;
@@ -62,9 +60,7 @@ void cn_parts_scan(struct cn_list_task *task, const struct kv *kv)
             };
         }
     }
-    if (err == ERR_OK)
-        err = kv_iterator_err(kv, rows);
-    kv->ops->iterator_free(rows);
+    enum err err = kv_scan_end(&rows);
     task->err = err;
     if (err != ERR_OK && err != ERR_UPLOAD_GONE)
         cn_list_task_damaged(task, &task->chains[0], err);

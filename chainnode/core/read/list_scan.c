@@ -25,13 +25,6 @@ struct cn_list_progress {
     uint64_t checked_records;
 };
 
-static struct kv_scan scan_range(const struct kv *kv, uint32_t chain, uint64_t range)
-{
-    struct cn_key from = cn_key_object(chain, range, slice_of(NULL, 0));
-    struct cn_key to = cn_key_object(chain, range + 1, slice_of(NULL, 0));
-    return kv_scan_heads(kv, CN_FAMILY_OBJECTS, cn_key_slice(&from), cn_key_slice(&to));
-}
-
 static enum err count_of(const struct kv *kv, const struct cn_list_chain *chain,
                          enum cn_list_range range, struct cn_count_row *ret_row)
 {
@@ -57,7 +50,7 @@ static bool probe_finds_nothing(struct cn_list_task *task, struct cn_list_chain 
     probe->result = CN_PROBE_COUNT_READ;
     if (probe->row.rows != 0 || PLANTED(R46_ZERO_NOT_CONFIRMED))
         return probe->row.rows == 0;
-    struct kv_scan records = scan_range(kv, chain->id, chain->counts[range].range);
+    struct kv_scan records = cn_scan_bucket(kv, chain->id, chain->counts[range].range);
     bool has_record = kv_scan_next(&records);
     if (kv_scan_end(&records) == ERR_OK)
         probe->result = has_record ? CN_PROBE_ZERO_REFUTED : CN_PROBE_ZERO_CONFIRMED;
@@ -144,7 +137,7 @@ static enum err check_count(struct cn_list_progress *progress, const struct cn_l
         return err;
     progress->checked_records += counted.rows;
     uint64_t found = 0;
-    struct kv_scan records = scan_range(&progress->kv, chain->id, chain->counts[range].range);
+    struct kv_scan records = cn_scan_bucket(&progress->kv, chain->id, chain->counts[range].range);
     while (found < counted.rows && kv_scan_next(&records))
         found++;
     err = kv_scan_end(&records);

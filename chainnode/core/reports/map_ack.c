@@ -152,10 +152,7 @@ static enum err look_for_versions(const struct cn_core *core, const struct cn_ch
         CN_COUNTS(chain)->id == 0 ? ERR_OK : cn_counts_newest(core, chain, shadow, &counted);
     if (err != ERR_OK)
         return err;
-    struct cn_key from = cn_key_object(chain->id, shadow, slice_of(NULL, 0));
-    struct cn_key to = cn_key_object(chain->id, shadow + 1, slice_of(NULL, 0));
-    struct kv_scan rows =
-        kv_scan_heads(&core->kv, CN_FAMILY_OBJECTS, cn_key_slice(&from), cn_key_slice(&to));
+    struct kv_scan rows = cn_scan_bucket(&core->kv, chain->id, shadow);
     uint64_t passed = 0;
     while (kv_scan_next(&rows)) {
         struct cn_object_key key;
@@ -177,10 +174,7 @@ static enum err look_for_locks(const struct cn_core *core, const struct cn_chain
         CN_COUNTS(chain)->id == 0 ? ERR_OK : cn_counts_newest(core, chain, space, &counted);
     if (err != ERR_OK || (CN_COUNTS(chain)->id != 0 && counted.rows == 0))
         return err;
-    struct cn_key from = cn_key_object(chain->id, space, slice_of(NULL, 0));
-    struct cn_key to = cn_key_object(chain->id, space + 1, slice_of(NULL, 0));
-    struct kv_scan rows =
-        kv_scan_heads(&core->kv, CN_FAMILY_OBJECTS, cn_key_slice(&from), cn_key_slice(&to));
+    struct kv_scan rows = cn_scan_bucket(&core->kv, chain->id, space);
     uint64_t passed = 0;
     while (kv_scan_next(&rows)) {
         struct cn_object_key key;

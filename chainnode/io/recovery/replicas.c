@@ -136,12 +136,6 @@ static enum err erase(struct recovery *recovery, unsigned family, struct slice f
                             recovery->text_size);
 }
 
-static struct kv_scan scan_of(const struct replica *replica, unsigned family)
-{
-    return kv_scan_begin(&replica->kv, family, cn_key_slice(&replica->from),
-                         cn_key_slice(&replica->to));
-}
-
 static enum err get_meta(const struct replica *replica, struct cn_key key, struct buf **ret_record)
 {
     return kv_get(&replica->kv, CN_FAMILY_META, cn_key_slice(&key), ret_record);
@@ -180,7 +174,7 @@ static enum err add_rows(const struct replica *replica, unsigned family, struct 
 {
     const struct recovery *recovery = replica->recovery;
     uint64_t seed = content_sum_seed(&recovery->cluster);
-    struct kv_scan rows = scan_of(replica, family);
+    struct kv_scan rows = cn_scan_chain(&replica->kv, family, replica->chain);
     while (kv_scan_next(&rows)) {
         struct cn_row_facts facts;
         struct content_sum part;
@@ -426,7 +420,7 @@ static enum err mark_replica(struct replica *replica)
 
 static enum err count_objects(const struct replica *replica, uint64_t *ret_count)
 {
-    struct kv_scan rows = scan_of(replica, CN_FAMILY_OBJECTS);
+    struct kv_scan rows = cn_scan_chain(&replica->kv, CN_FAMILY_OBJECTS, replica->chain);
     for (*ret_count = 0; kv_scan_next(&rows);)
         (*ret_count)++;
     return kv_scan_end(&rows);
