@@ -1,34 +1,32 @@
 #include "chainnode/io/keeper.h"
 
+#include <limits.h>
+
 #include "base/buf.h"
 #include "base/daemon/log.h"
 #include "base/system/stoppable_thread.h"
 #include "base/text.h"
 
 struct keeper {
-    char *path;
+    char path[PATH_MAX];
     uint64_t version; /* of the newest map that was noted; the loop's */
     struct stoppable_thread thread;
     struct known_masters known; /* guarded, like what follows */
     bool is_written;
 };
 
-static char *path_of(const char *directory)
+static const char *path_of(const char *directory, char path[PATH_MAX])
 {
-    struct text text;
-    text_init(&text);
-    text_append(&text, "%s/masters", directory);
-    return text.data;
+    return text_format(path, PATH_MAX, "%s/masters", directory);
 }
 
 void keeper_read(const char *directory, const struct uuid *cluster, struct known_masters *ret_known)
 {
-    char *path = path_of(directory);
+    char path[PATH_MAX];
     char theirs[UUID_TEXT_SIZE];
-    enum err err = known_masters_read(path, ret_known);
+    enum err err = known_masters_read(path_of(directory, path), ret_known);
     if (err == ERR_OK && uuid_equal(&ret_known->cluster, cluster)) {
         (void)known_masters_write(path, ret_known); /* so that scrubs verify it */
-        mem_free(path);
         return;
     }
     if (err == ERR_OK)
@@ -37,7 +35,6 @@ void keeper_read(const char *directory, const struct uuid *cluster, struct known
     else if (err != ERR_NOT_FOUND)
         log_warning("known_masters_ignored", "file=%s err=%s", path, err_name(err));
     *ret_known = (struct known_masters){.cluster = *cluster};
-    mem_free(path);
 }
 
 static void *run(void *argument)
@@ -67,7 +64,7 @@ static void *run(void *argument)
 struct keeper *keeper_new(const char *directory, const struct known_masters *known)
 {
     struct keeper *keeper = mem_calloc(1, sizeof *keeper);
-    keeper->path = path_of(directory);
+    (void)path_of(directory, keeper->path);
     keeper->known = *known;
     keeper->is_written = true;
     stoppable_thread_start(&keeper->thread, run, keeper);
@@ -79,7 +76,6 @@ void keeper_free(struct keeper *keeper)
     if (keeper == NULL)
         return;
     stoppable_thread_stop(&keeper->thread);
-    mem_free(keeper->path);
     mem_free(keeper);
 }
 

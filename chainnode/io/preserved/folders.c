@@ -7,6 +7,7 @@
 #include "base/store/preserve/kv_preserved.h"
 #include "base/system/clock.h"
 #include "base/system/condition.h"
+#include "base/system/stoppable_thread.h"
 #include "chainnode/io/families.h"
 #include "chainnode/io/preserved/tolerant.h"
 
@@ -31,18 +32,15 @@ struct folders {
     struct kv_store *store; /* NULL: the thread does not run */
     void (*post)(void *context, const struct mail *mail);
     void *context;
-    pthread_t thread;
     struct map readers; /* the thread's own: number -> struct salvage_store */
     atomic_uint_fast64_t pinned_bytes;
     /* How each operation ended last. The core repeats one that fails, and the log does not. */
     enum err results[CN_FOLDER_REMOVE + 1];
 
     pthread_mutex_t marking; /* held while the identity and the list of folders may disagree */
-    pthread_mutex_t mutex;   /* of what follows */
-    pthread_cond_t changed;
+    struct stoppable_thread thread; /* its mutex guards what follows */
     struct list_node jobs;
     uint64_t measure_us; /* UINT64_MAX: there is nothing to measure */
-    bool is_stopping;
 };
 
 /* Lets older releases use the directory again. If that fails, the next start does it. */
@@ -86,10 +84,10 @@ static void finish(struct job *job, enum err err, const char *cause,
         log_failure(job, kv_preserved_path(folders->families.path, job->number, "", path), err,
                     cause);
     folders->results[job->op] = err;
-    (void)pthread_mutex_lock(&folders->mutex);
+    (void)pthread_mutex_lock(&folders->thread.mutex);
     folders->measure_us = 0;
-    (void)pthread_cond_signal(&folders->changed);
-    (void)pthread_mutex_unlock(&folders->mutex);
+    (void)pthread_cond_signal(&folders->thread.changed);
+    (void)pthread_mutex_unlock(&folders->thread.mutex);
     const struct mail mail = {
         .kind = CN_EVENT_FOLDER, .folder = job->number, .err = err, .store = store};
     mem_free(job);
@@ -179,11 +177,11 @@ static void remove_folder(struct folders *folders, struct job *job)
 static void measure(struct folders *folders)
 {
     folders->measure_us = UINT64_MAX;
-    (void)pthread_mutex_unlock(&folders->mutex);
+    (void)pthread_mutex_unlock(&folders->thread.mutex);
     uint64_t begun_us = clock_monotonic_us();
     folders->pinned_bytes = kv_preserved_pinned_bytes(folders->store);
     uint64_t now_us = clock_monotonic_us();
-    (void)pthread_mutex_lock(&folders->mutex);
+    (void)pthread_mutex_lock(&folders->thread.mutex);
     if (folders->pinned_bytes > 0 && folders->measure_us == UINT64_MAX)
         folders->measure_us = now_us + MEASURE_US + ((now_us - begun_us) * MEASURE_PAUSE_TIMES);
 }
@@ -192,25 +190,25 @@ static void *run(void *argument)
 {
     (void)pthread_setname_np(pthread_self(), "preserved");
     struct folders *folders = argument;
-    (void)pthread_mutex_lock(&folders->mutex);
-    while (!folders->is_stopping) {
+    (void)pthread_mutex_lock(&folders->thread.mutex);
+    while (!folders->thread.is_stopping) {
         uint64_t now_us = clock_monotonic_us();
         if (!list_is_empty(&folders->jobs)) {
             struct job *job = CONTAINER_OF(list_first(&folders->jobs), struct job, link);
             list_remove(&job->link);
-            (void)pthread_mutex_unlock(&folders->mutex);
+            (void)pthread_mutex_unlock(&folders->thread.mutex);
             (job->op == CN_FOLDER_OPEN ? open_folder : remove_folder)(folders, job);
-            (void)pthread_mutex_lock(&folders->mutex);
+            (void)pthread_mutex_lock(&folders->thread.mutex);
         } else if (now_us >= folders->measure_us) {
             measure(folders);
         } else if (folders->measure_us == UINT64_MAX) {
-            (void)pthread_cond_wait(&folders->changed, &folders->mutex);
+            (void)pthread_cond_wait(&folders->thread.changed, &folders->thread.mutex);
         } else {
-            (void)condition_wait_until(&folders->changed, &folders->mutex,
+            (void)condition_wait_until(&folders->thread.changed, &folders->thread.mutex,
                                        clock_deadline_us(folders->measure_us - now_us));
         }
     }
-    (void)pthread_mutex_unlock(&folders->mutex);
+    (void)pthread_mutex_unlock(&folders->thread.mutex);
     return NULL;
 }
 
@@ -224,8 +222,6 @@ enum err folders_find(struct identity *identity, struct folders **ret_folders, c
     families_layout(identity->directory, 0, 0, &folders->families);
     list_init(&folders->jobs);
     int failed = pthread_mutex_init(&folders->marking, NULL);
-    failed |= pthread_mutex_init(&folders->mutex, NULL);
-    failed |= pthread_cond_init(&folders->changed, NULL);
     PRE(failed == 0);
     kv_preserved_clean(folders->families.path);
     uint64_t *numbers = NULL;
@@ -260,19 +256,13 @@ void folders_start(struct folders *folders, struct kv_store *store,
     folders->context = context;
     if (folders->found_count > 0)
         kv_preserved_note_links(store);
-    int failed = pthread_create(&folders->thread, NULL, run, folders);
-    PRE(failed == 0);
+    stoppable_thread_start(&folders->thread, run, folders);
 }
 
 void folders_stop(struct folders *folders)
 {
-    if (folders == NULL || folders->store == NULL)
-        return;
-    (void)pthread_mutex_lock(&folders->mutex);
-    folders->is_stopping = true;
-    (void)pthread_cond_signal(&folders->changed);
-    (void)pthread_mutex_unlock(&folders->mutex);
-    (void)pthread_join(folders->thread, NULL);
+    if (folders != NULL && folders->store != NULL)
+        stoppable_thread_stop(&folders->thread);
 }
 
 void folders_free(struct folders *folders)
@@ -285,8 +275,6 @@ void folders_free(struct folders *folders)
     map_release(&folders->readers);
     LIST_FOREACH_SAFE (link, &folders->jobs)
         mem_free(CONTAINER_OF(link, struct job, link));
-    (void)pthread_cond_destroy(&folders->changed);
-    (void)pthread_mutex_destroy(&folders->mutex);
     (void)pthread_mutex_destroy(&folders->marking);
     mem_free(folders->found);
     mem_free(folders);
@@ -301,10 +289,10 @@ void folders_submit(struct folders *folders, struct store_writer *writer, uint32
         store_writer_call(writer, make, job);
         return;
     }
-    (void)pthread_mutex_lock(&folders->mutex);
+    (void)pthread_mutex_lock(&folders->thread.mutex);
     list_append(&folders->jobs, &job->link);
-    (void)pthread_cond_signal(&folders->changed);
-    (void)pthread_mutex_unlock(&folders->mutex);
+    (void)pthread_cond_signal(&folders->thread.changed);
+    (void)pthread_mutex_unlock(&folders->thread.mutex);
 }
 
 uint64_t folders_pinned_bytes(const struct folders *folders)
