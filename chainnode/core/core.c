@@ -1,5 +1,6 @@
 /* The interface: one step for each event, and which operation each message is. */
 #include "base/generic/owning_map.h"
+#include "base/generic/u64.h"
 #include "chainnode/core/chain.h"
 #include "chainnode/core/chunks/purge.h"
 #include "chainnode/core/coding/job.h"
@@ -479,19 +480,15 @@ uint64_t cn_core_deadline_us(const struct cn_core *core)
         return UINT64_MAX;
     if (core->is_reading || CN_READERS(core)->polls_left > 0)
         return core->now_us;
-    uint64_t deadline = CN_HEARTBEAT(core)->next_beat_us;
-    if (core->next_idle_us < deadline)
-        deadline = core->next_idle_us;
-    uint64_t jobs_us = cn_jobs_due_us(core);
-    if (jobs_us < deadline)
-        deadline = jobs_us;
-    if (CN_BATCHES(core)->stores_count < CN_STORES_MAX && cn_stored_map_due_us(core) < deadline)
-        deadline = cn_stored_map_due_us(core);
-    if (CN_QUOTAS(core)->waits_count > 0 && cn_quota_waits_due_us(core) < deadline)
-        deadline = cn_quota_waits_due_us(core);
-    if (core->parked_count > 0 && core->lease_until_us < deadline)
-        deadline = core->lease_until_us;
-    if (CN_READERS(core)->polls_count > 0 && core->polls_due_us < deadline)
-        deadline = core->polls_due_us;
+    uint64_t deadline = u64_min(CN_HEARTBEAT(core)->next_beat_us, core->next_idle_us);
+    deadline = u64_min(deadline, cn_jobs_due_us(core));
+    if (CN_BATCHES(core)->stores_count < CN_STORES_MAX)
+        deadline = u64_min(deadline, cn_stored_map_due_us(core));
+    if (CN_QUOTAS(core)->waits_count > 0)
+        deadline = u64_min(deadline, cn_quota_waits_due_us(core));
+    if (core->parked_count > 0)
+        deadline = u64_min(deadline, core->lease_until_us);
+    if (CN_READERS(core)->polls_count > 0)
+        deadline = u64_min(deadline, core->polls_due_us);
     return deadline;
 }
