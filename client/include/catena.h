@@ -380,6 +380,10 @@ CATENA_API enum catena_status catena_get_stream_read(struct catena_get_stream *s
  * At most size of them. */
 CATENA_API enum catena_status catena_get_stream_next(struct catena_get_stream *stream, size_t size,
                                                      const void **ret_bytes, size_t *ret_length);
+/* Goes on with another range of the same version, even if the object was replaced or deleted since.
+ * The stream must have been opened for the whole value. Does not block. */
+CATENA_API enum catena_status catena_get_stream_seek(struct catena_get_stream *stream,
+                                                     uint64_t offset, uint64_t length);
 /* The next read waits for nothing: bytes are there, or the end, or a failure to tell. */
 CATENA_API bool catena_get_stream_is_ready(struct catena_get_stream *stream);
 /* Whoever the bytes are for does not take them. Gives the memory of the stream back, if there is

@@ -74,6 +74,7 @@ struct download {
     uint32_t ask_piece;          /* the next chunk to ask for */
     uint32_t ask_index;
     uint32_t window; /* chunks */
+    bool has_all_pieces;
     bool is_corrupt;
     bool uses_no_slot;
     /* guarded by client->mutex */
@@ -239,6 +240,7 @@ struct download *download_new(struct catena_client *client, const struct target 
     download->size = object->size;
     take_object(download, object, payload);
     set_range(download, offset, length);
+    download->has_all_pieces = download_length(download) == download->size;
     download->window = window_of(download, object);
     download->ring = mem_calloc(download->window, sizeof *download->ring);
     pthread_cond_init(&download->is_changed, NULL);
@@ -711,6 +713,34 @@ bool download_is_ready(struct download *download)
     return is_ready;
 }
 
+/* Gives back all chunks, and goes on from `offset`. */
+static void start_again(struct download *download)
+{
+    drop_ring(download);
+    ask_from_here(download);
+    pthread_mutex_lock(&download->client->mutex);
+    buf_unref(download->current);
+    buf_unref(download->lent);
+    download->current = download->lent = NULL;
+    download->asked = 0;
+    count(download);
+    pthread_mutex_unlock(&download->client->mutex);
+}
+
+bool download_seek(struct download *download, uint64_t offset, uint64_t length)
+{
+    if (!download->has_all_pieces)
+        return false;
+    download->at = 0;
+    set_range(download, offset, length);
+    start_again(download);
+    pthread_mutex_lock(&download->client->mutex);
+    if (!download->is_corrupt)
+        download->err = ERR_OK;
+    pthread_mutex_unlock(&download->client->mutex);
+    return true;
+}
+
 bool download_pause(struct download *download, uint64_t unread)
 {
     struct catena_client *client = download->client;
@@ -721,19 +751,11 @@ bool download_pause(struct download *download, uint64_t unread)
     bool has_chunks = download->pieces_count > 0 && download->pieces[0].chunk_bytes != 0;
     if (!is_short || !has_chunks || download->is_corrupt)
         return false;
-    drop_ring(download);
     download->offset -= unread;
     while (download->at == download->pieces_count ||
            (download->at > 0 && download->pieces[download->at].begin > download->offset))
         download->at--;
-    ask_from_here(download);
-    pthread_mutex_lock(&client->mutex);
-    buf_unref(download->current);
-    buf_unref(download->lent);
-    download->current = download->lent = NULL;
-    download->asked = 0;
-    count(download);
-    pthread_mutex_unlock(&client->mutex);
+    start_again(download);
     return true;
 }
 

@@ -25,6 +25,8 @@ enum catena_status download_next(struct download *download, size_t size, const v
                                  size_t *ret_length);
 /* As catena_get_stream_is_ready. */
 bool download_is_ready(struct download *download);
+/* As catena_get_stream_seek. False: it was opened for a part of the value. */
+bool download_seek(struct download *download, uint64_t offset, uint64_t length);
 /* As catena_get_stream_pause. */
 bool download_pause(struct download *download, uint64_t unread);
 /* The parts that hold its range; empty for a value in one piece. */

@@ -311,6 +311,16 @@ enum catena_status catena_get_stream_next(struct catena_get_stream *stream, size
     return download_next(stream->download, size, ret_bytes, ret_length);
 }
 
+enum catena_status catena_get_stream_seek(struct catena_get_stream *stream, uint64_t offset,
+                                          uint64_t length)
+{
+    if (stream != NULL && client_is_inherited(stream->client))
+        return check_not_inherited(stream->client);
+    if (stream == NULL || !download_seek(stream->download, offset, length))
+        return fail_text(CATENA_INVALID, "cannot seek: open the stream for the whole value first");
+    return succeed();
+}
+
 bool catena_get_stream_is_ready(struct catena_get_stream *stream)
 {
     return stream == NULL || client_is_inherited(stream->client) ||

@@ -173,6 +173,23 @@ class Quick(Case):
         until("closed files have left", lambda: mount.cached_bytes() == 200_000)
         self.assertEqual((mount / "0").read_bytes(), bytes(50_000))
 
+    def test_open_file_that_exceeds_the_cache_outlives_its_object(self):
+        mount = self.mount("--cache-size=200KiB")
+        content = os.urandom(12 * MIB + 5)
+        changes = {
+            "replaced": lambda: put(self.bucket, "replaced", b"new"),
+            "deleted": lambda: s3.request("DELETE", self.bucket, "deleted"),
+        }
+        for name, change in changes.items():
+            for before in (0, 100_000):
+                put(self.bucket, name, content)
+                with self.subTest(name=name, before=before), open(mount / name, "rb") as file:
+                    self.assertEqual(file.read(before), content[:before])
+                    change()
+                    self.assertEqual(os.pread(file.fileno(), 10, 9 * MIB + 1), content[9 * MIB + 1 :][:10])
+                    self.assertTrue(file.read() == content[before:])
+        self.assertEqual((mount / "replaced").read_bytes(), b"new")
+
     def test_cache_without_space_reads_on_and_refuses_writes(self):
         cache = new_directory("cache")
         run("mount", "-t", "tmpfs", "-o", "size=256k", "cache", cache)

@@ -154,6 +154,41 @@ START_TEST(a_reader_that_paused_gets_the_same_bytes)
 }
 END_TEST
 
+START_TEST(a_reader_seeks_within_the_version_that_it_opened)
+{
+    static const size_t offsets[] = {SIZE - 7, 0, MIB - 1, 5, SIZE, SIZE / 2};
+    struct catena_client *client = open_client(0, sizeof(struct catena_options));
+    struct catena_get_stream *whole = NULL;
+    struct catena_get_stream *part = NULL;
+    uint8_t *bytes = pattern();
+    ck_assert_int_eq(catena_put(client, "photos", "film", 4, bytes, SIZE, NULL, NULL), CATENA_OK);
+    ck_assert_int_eq(
+        catena_get_stream_open(client, "photos", "film", 4, 0, UINT64_MAX, NULL, &whole, NULL),
+        CATENA_OK);
+    ck_assert_int_eq(catena_get_stream_open(client, "photos", "film", 4, 1, 9, NULL, &part, NULL),
+                     CATENA_OK);
+    ck_assert_int_eq(catena_get_stream_seek(part, 0, 1), CATENA_INVALID);
+    for (size_t i = 0; i < sizeof offsets / sizeof *offsets; i++) {
+        const void *lent = NULL;
+        size_t at = offsets[i];
+        size_t end = at + MIB < SIZE ? at + MIB : SIZE;
+        ck_assert_int_eq(catena_get_stream_seek(whole, 3, UINT64_MAX), CATENA_OK);
+        ck_assert_int_eq(catena_get_stream_next(whole, 1, &lent, &(size_t){0}), CATENA_OK);
+        ck_assert_int_eq(catena_get_stream_seek(whole, at, MIB), CATENA_OK);
+        for (size_t got = 1; got > 0; at += got) {
+            ck_assert_int_eq(catena_get_stream_next(whole, SIZE, &lent, &got), CATENA_OK);
+            ck_assert(got == 0 || memcmp(lent, bytes + at, got) == 0);
+        }
+        ck_assert_uint_eq(at, end);
+    }
+    catena_get_stream_close(part);
+    catena_get_stream_close(whole);
+    free(bytes);
+    close_client(client);
+}
+END_TEST
+
 SUITE_MAIN("client_memory", chunks_shrink_on_a_full_link_only, chunks_of_any_number_of_uploads_fit,
            programs_of_the_first_release_open, many_streams_of_one_thread_go_on_in_little_memory,
-           a_reader_that_paused_gets_the_same_bytes)
+           a_reader_that_paused_gets_the_same_bytes,
+           a_reader_seeks_within_the_version_that_it_opened)

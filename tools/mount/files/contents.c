@@ -7,6 +7,7 @@
 #include "tools/mount/files/conflict.h"
 
 enum { WINDOW_BYTES_MIN = 32768, READ_AHEAD_GROWTH = 4, READ_AHEAD_BYTES = 8 * STORE_PIECE_BYTES };
+enum { HOLDS_MAX = 256 }; /* each takes one of the client's 1,024 requests */
 
 const struct cache_file *contents_changes(const struct inode *inode)
 {
@@ -112,6 +113,42 @@ int contents_prefetch(struct fs *fs, struct inode *inode)
     return error == ENOSPC ? 0 : error;
 }
 
+void contents_let_go(struct fs *fs, struct inode *inode)
+{
+    struct catena_get_stream *stream = inode->held;
+    if (stream == NULL)
+        return;
+    inode->held = NULL;
+    object_release(&inode->held_object);
+    fs->holds--;
+    fs_leave(fs);
+    catena_get_stream_close(stream);
+    fs_enter(fs);
+}
+
+static bool is_held(const struct inode *inode)
+{
+    return inode->held != NULL && object_continues(&inode->held_object, &inode->stored);
+}
+
+/* A stream fetches nothing before it is read. Without one, the file is readable while it exists. */
+void contents_hold(struct fs *fs, struct inode *inode)
+{
+    struct path key;
+    if (is_held(inode))
+        return;
+    contents_let_go(fs, inode);
+    if (inode->opens == 0 || inode->cached.is_whole || fs->holds == HOLDS_MAX ||
+        !fs_key(fs, inode, &key))
+        return;
+    fs->holds++;
+    fs_leave(fs);
+    (void)store_open(&fs->store, path_slice(&key), 0, UINT64_MAX, &inode->held,
+                     &inode->held_object);
+    fs_enter(fs);
+    fs->holds -= inode->held == NULL;
+}
+
 /* ---- reading ---- */
 
 void window_release(struct window *window)
@@ -140,32 +177,61 @@ static uint64_t window_next_end(const struct window *window, uint64_t offset, ui
     return (offset + wanted + unit - 1) / unit * unit;
 }
 
-/* STORE_CONFLICT: the file has unsaved appends, and the bytes before them have changed. */
-static int window_move(struct fs *fs, struct inode *inode, struct window *window, uint64_t offset,
-                       uint64_t wanted)
+/* Without the mutex. */
+static int window_fill(struct fs *fs, struct window *window, struct catena_get_stream *stream,
+                       uint64_t length)
+{
+    if (window->offset >= window->of.size)
+        return 0;
+    window->bytes = buf_new(MIN(length, window->of.size - window->offset));
+    return store_read(&fs->store, stream, window->bytes->data, window->bytes->length);
+}
+
+static int fill_from_key(struct fs *fs, struct inode *inode, struct window *window, uint64_t length)
 {
     struct path key;
     struct catena_get_stream *stream = NULL;
     if (!fs_key(fs, inode, &key))
         return ESTALE;
-    uint64_t end = window_next_end(window, offset, wanted);
     uint64_t asked_us = clock_boot_us();
-    window_release(window);
-    window->offset = offset - offset % WINDOW_BYTES_MIN;
-    uint64_t length = end - window->offset;
     fs_leave(fs);
     int error =
         store_open(&fs->store, path_slice(&key), window->offset, length, &stream, &window->of);
-    if (error == 0 && window->offset < window->of.size) {
-        window->bytes = buf_new(MIN(length, window->of.size - window->offset));
-        error = store_read(&fs->store, stream, window->bytes->data, window->bytes->length);
-    }
+    if (error == 0)
+        error = window_fill(fs, window, stream, length);
     catena_get_stream_close(stream);
     fs_enter(fs);
     if (error == 0 && inode->changes == INODE_CLEAN)
-        error = fs_adopt(fs, inode, &window->of, asked_us);
-    else if (error == 0 && !object_continues(&inode->stored, &window->of))
-        error = STORE_CONFLICT;
+        return fs_adopt(fs, inode, &window->of, asked_us);
+    return error == 0 && !object_continues(&inode->stored, &window->of) ? STORE_CONFLICT : error;
+}
+
+static int fill_from_hold(struct fs *fs, struct inode *inode, struct window *window,
+                          uint64_t length)
+{
+    buf_unref(window->bytes);
+    window->bytes = NULL;
+    object_assign(&window->of, &inode->held_object);
+    fs_leave(fs);
+    int error = catena_get_stream_seek(inode->held, window->offset, length) == CATENA_OK
+                    ? window_fill(fs, window, inode->held, length)
+                    : EIO;
+    fs_enter(fs);
+    return error;
+}
+
+/* STORE_CONFLICT: the file has unsaved appends, and the bytes before them have changed. */
+static int window_move(struct fs *fs, struct inode *inode, struct window *window, uint64_t offset,
+                       uint64_t wanted)
+{
+    uint64_t end = window_next_end(window, offset, wanted);
+    window_release(window);
+    window->offset = offset - offset % WINDOW_BYTES_MIN;
+    int error = fill_from_key(fs, inode, window, end - window->offset);
+    if (error == 0)
+        contents_hold(fs, inode);
+    else if (error == ESTALE && is_held(inode) && offset < inode->held_object.size)
+        error = fill_from_hold(fs, inode, window, end - window->offset);
     if (error != 0)
         window_release(window);
     return error;

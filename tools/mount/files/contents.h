@@ -22,6 +22,9 @@ void window_release(struct window *window);
 int contents_fetch(struct fs *fs, struct inode *inode);
 /* The same if it is small enough and the cache takes it. */
 int contents_prefetch(struct fs *fs, struct inode *inode);
+/* Keeps an open file that is not in the cache readable, should another host replace it (R188). */
+void contents_hold(struct fs *fs, struct inode *inode);
+void contents_let_go(struct fs *fs, struct inode *inode);
 /* *length: wanted, then read; less only at the end of the file. */
 int contents_read(struct fs *fs, struct inode *inode, struct window *window, uint64_t offset,
                   uint8_t *bytes, size_t *length);

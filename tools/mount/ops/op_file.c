@@ -65,7 +65,8 @@ static void handle_close(struct fs *fs, struct inode *inode, const struct fuse_f
     inode->writers -= handle->can_write;
     if (inode->writers == 0)
         (void)write_back_finally(fs, inode);
-    inode->opens--;
+    if (--inode->opens == 0)
+        contents_let_go(fs, inode);
     fs_unref(fs, inode, 1);
     window_release(&handle->window);
     mem_free(handle);
@@ -132,6 +133,8 @@ static int finish_open(struct request *request, struct inode *inode, struct fuse
 {
     handle_open(request->fs, inode, info);
     int error = inode->writers == 0 ? write_back(request->fs, inode) : 0;
+    if (error == 0 && (info->flags & O_ACCMODE) != O_WRONLY)
+        contents_hold(request->fs, inode);
     if (error != 0 || request->kernel == NULL)
         handle_close(request->fs, inode, info);
     return error;

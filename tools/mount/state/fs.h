@@ -38,6 +38,7 @@ struct fs {
     struct list_node claims;
     struct list_node locks;
     uint32_t lock_waiters;
+    uint32_t holds;           /* inodes with a `held` stream */
     uint32_t page_drops;      /* threads that are dropping the kernel's pages for a lock */
     bool is_ending;           /* no further thread may begin to drop pages */
     struct list_node unsaved; /* inodes with changes */

@@ -11,7 +11,7 @@
 enum inode_state {
     INODE_LINKED,
     INODE_UNLINKED, /* by this mount: who has it open reads and writes on, in the cache */
-    INODE_STALE,    /* removed or replaced by another host: what is cached can still be read */
+    INODE_STALE,    /* removed or replaced by another host: what is cached or held can be read */
 };
 
 enum inode_changes {
@@ -46,6 +46,9 @@ struct inode {
     struct cache_file cached;
     /* While `cached` is not whole: the last bytes of the file, which were appended here. */
     struct cache_file appended;
+    /* While it is open and not in the cache: keeps `held_object` readable if that is replaced. */
+    struct catena_get_stream *held;
+    struct object held_object;
     struct file_lock *lock;
     uint32_t opens;
     uint32_t writers;
