@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # Downloads outlast the nodes' grace period although their objects are replaced or deleted, and the tail dies (R188).
+# One of the objects is erasure-coded.
 #
 #   slow_download.sh BIN
 set -uo pipefail
@@ -13,27 +14,33 @@ healthy
 "$catena" mb data >/dev/null || die "mb"
 head -c 40M /dev/urandom >"$work/old"
 for key in replaced deleted unread; do "$catena" put -q "$work/old" "data/$key" || die "put"; done
+until_true 30 "that the cluster can code" status_is '.features >= 8'
+"$catena" mb coded >/dev/null || die "mb"
+"$catena" admin bucket-coding coded 2+1 --after 0 >/dev/null || die "bucket-coding"
+for key in read unread; do "$catena" put -q "$work/old" "coded/$key" || die "put"; done
+coded_mib() { status_is ".coding | .is_known and .backlog_bytes == 0 and (([.groups[].bytes] | add) / 1048576 | floor) == $1"; }
+until_true 60 "that both objects are coded" coded_mib 120
 
 # The reader takes one byte, and the rest when the test says so.
 download() {
-    "$catena" get -q "data/$1" - | { dd bs=1 count=1 status=none && until_true 200 "the signal" test -e "$work/go" && cat; } >"$work/$1"
+    "$catena" get -q "$1" - | { dd bs=1 count=1 status=none && until_true 200 "the signal" test -e "$work/go" && cat; } >"$work/${1#*/}"
 }
-download replaced &
-first=$!
-download deleted &
-second=$!
-until_true 30 "that both have begun" test -s "$work/replaced" -a -s "$work/deleted"
+readers=()
+for name in data/replaced data/deleted coded/read; do
+    download "$name" &
+    readers+=($!)
+    until_true 30 "that the download of $name has begun" test -s "$work/${name#*/}"
+done
 echo new | "$catena" put -q - data/replaced || die "put"
-"$catena" rm -q data/deleted || die "rm"
-"$catena" rm -q data/unread || die "rm"
+"$catena" rm -q data/deleted coded/read data/unread coded/unread || die "rm"
 
 stored_mib() { page "node-$1" /metrics | awk '$1 == "catena_node_values_live_bytes" { print int($2 / 1048576) }'; }
 all_store() { for id in "${@:2}"; do [ "$(stored_mib "$id")" = "$1" ] || return; done; }
-until_true 60 "that only the object without a reader is purged" all_store 80 1 2 3
+until_true 60 "that only the fragments without a reader are dropped" coded_mib 60
+until_true 60 "that only the objects without a reader are purged" all_store 100 1 2 3
 tail=$("$catena" status --json | jq '.chains[0].members[-1].node')
 kill_9 "node-$tail"
 touch "$work/go"
-wait "$first" || complain "the download of the replaced object failed"
-wait "$second" || complain "the download of the deleted object failed"
-for key in replaced deleted; do cmp "$work/old" "$work/$key" || complain "the download of $key is wrong"; done
+for reader in "${readers[@]}"; do wait "$reader" || complain "a download failed"; done
+for key in replaced deleted read; do cmp "$work/old" "$work/$key" || complain "the download of $key is wrong"; done
 all_alive
