@@ -2,6 +2,7 @@
 #include <poll.h>
 #include <stdlib.h>
 
+#include "base/hash.h"
 #include "base/system/clock.h"
 #include "tools/gateway/http/engine.h"
 #include "tools/gateway/text/dates.h"
@@ -436,6 +437,7 @@ void http_exchange_take(struct http_exchange *exchange)
     const struct gw_turn turn = {
         .address = exchange->address,
         .key = exchange->connection->sender,
+        .object = hash_bytes(slice_of_text(exchange->head.request.path), 0),
         .begun_us = exchange->begun_us,
         .taken_bytes = exchange->bytes_in - exchange->in_length,
         .left_bytes = left_bytes(exchange),

@@ -1,8 +1,9 @@
 #include "tools/gateway/http/turns.h"
 
-#include <stddef.h>
+#include <string.h>
 
 #include "base/buf.h"
+#include "base/generic/array.h"
 
 enum {
     GROUPS = 1024, /* two in one group only share a turn */
@@ -32,13 +33,14 @@ struct upload {
 struct gw_turns {
     struct upload *uploads;
     size_t count;
-    size_t capacity;
+    uint32_t capacity;
     uint64_t taken; /* turns, so far */
     /* The last turn of each, as `taken` was; 0: none. First for other pieces, then for places. */
     uint64_t by_address[2][GROUPS];
     uint64_t by_key[2][GROUPS];
-    uint64_t moved_us; /* when a place was last taken, or a piece ended */
-    double bytes;      /* of the pieces that ended in about the second before ended_us */
+    bool has_place_by_object[GROUPS]; /* as has_free_place() has found it */
+    uint64_t moved_us;                /* when a place was last taken, or a piece ended */
+    double bytes; /* of the pieces that ended in about the second before ended_us */
     uint64_t ended_us;
 };
 
@@ -46,6 +48,7 @@ struct gw_turns {
 struct rank {
     uint64_t newer; /* of the last turns of address and key: who has many addresses gains nothing */
     uint64_t older;
+    bool shares_chain;
     int64_t since_us;
 };
 
@@ -73,10 +76,8 @@ void gw_turns_add(struct gw_turns *turns, const struct gw_turn *turn, void *whos
 {
     struct upload *upload = find(turns, whose);
     if (upload == NULL) {
-        if (turns->count == turns->capacity) {
-            turns->capacity = turns->capacity == 0 ? 64 : turns->capacity * 2;
-            turns->uploads = mem_realloc(turns->uploads, turns->capacity * sizeof *turns->uploads);
-        }
+        turns->uploads =
+            array_grow(turns->uploads, turns->count, &turns->capacity, sizeof *turns->uploads);
         upload = &turns->uploads[turns->count++];
         *upload = (struct upload){.whose = whose};
     }
@@ -104,11 +105,13 @@ static void count_piece(struct gw_turns *turns, const struct upload *upload, uin
 static bool has_free_place(struct gw_turns *turns, uint64_t now_us)
 {
     unsigned used = 0;
+    memset(turns->has_place_by_object, 0, sizeof turns->has_place_by_object);
     for (size_t i = turns->count; i-- > 0;) {
         struct upload *upload = &turns->uploads[i];
         if (upload->state != STATE_AWAY ||
             (upload->has_place && now_us < upload->since_us + AWAY_US)) {
             used += upload->has_place;
+            turns->has_place_by_object[upload->turn.object % GROUPS] |= upload->has_place;
             continue;
         }
         if (upload->has_place)
@@ -140,10 +143,12 @@ static struct rank rank_of(const struct gw_turns *turns, const struct upload *up
     int64_t since_us = turn->taken_bytes >= GW_TURN_BYTES
                            ? (int64_t)upload->since_us
                            : (int64_t)turn->begun_us - (int64_t)turn->retries * GW_TURN_PATIENCE_US;
+    bool is_urgent = is_overdue(upload, now_us) || upload->has_place;
     return (struct rank){
         .newer = address > key ? address : key,
         .older = address > key ? key : address,
-        .since_us = is_overdue(upload, now_us) || upload->has_place ? INT64_MIN : since_us,
+        .shares_chain = !is_urgent && turns->has_place_by_object[turn->object % GROUPS],
+        .since_us = is_urgent ? INT64_MIN : since_us,
     };
 }
 
@@ -153,6 +158,8 @@ static bool is_before(const struct rank *a, const struct rank *b)
         return a->newer < b->newer;
     if (a->older != b->older)
         return a->older < b->older;
+    if (a->shares_chain != b->shares_chain)
+        return b->shares_chain;
     return a->since_us < b->since_us;
 }
 

@@ -6,9 +6,12 @@
  * needs none, so short uploads do not wait behind long ones.
  *
  * Keys and addresses take turns: whoever was served longest ago is next, however many uploads
- * others have. Of one's own the oldest goes first. The SDKs give up after 60 s in which they could
- * not send, so an upload is refused if it has not begun after GW_TURN_PATIENCE_US. One that has
- * begun gets a place after half that time at the latest.
+ * others have. Of one's own the oldest goes first, but one of an object that has a place goes last:
+ * all parts of an object go to one chain, and the links of other chains may be idle.
+ *
+ * The SDKs give up after 60 s in which they could not send, so an upload is refused if it has not
+ * begun after GW_TURN_PATIENCE_US. One that has begun gets a place after half that time at the
+ * latest.
  *
  * Pure: time comes in as a number. */
 #ifndef CATENA_TOOLS_GATEWAY_HTTP_TURNS_H
@@ -23,6 +26,7 @@ enum { GW_TURN_BYTES = 8 << 20, GW_TURN_PATIENCE_US = 45 * 1000 * 1000 };
 struct gw_turn {
     uint64_t address;     /* a hash */
     uint64_t key;         /* a hash of the access key; 0: none is known */
+    uint64_t object;      /* a hash of the path */
     uint64_t begun_us;    /* when the upload came */
     uint64_t taken_bytes; /* of the body, before this piece */
     uint64_t left_bytes;  /* after it */

@@ -77,6 +77,25 @@ START_TEST(behind_one_address_keys_take_turns)
 }
 END_TEST
 
+START_TEST(places_go_to_different_objects_first)
+{
+    turns = gw_turns_new();
+    for (int i = 0; i < 4; i++)
+        add(i,
+            (struct gw_turn){.object = i < 3 ? 7 : 8,
+                             .begun_us = NOW - 4 + (uint64_t)i,
+                             .left_bytes = 8 * MIB - PIECE},
+            NOW);
+    ck_assert_int_eq(take(NOW), 0);
+    ck_assert_int_eq(take(NOW), 3);
+    ck_assert_int_eq(take(NOW), -1);
+    add_next_piece(3, NOW);
+    ck_assert_int_eq(begin(NOW), 3);
+    ck_assert_int_eq(begin(NOW + SECOND), 1);
+    gw_turns_free(turns);
+}
+END_TEST
+
 START_TEST(a_place_waits_for_the_next_piece_but_not_for_a_slow_client)
 {
     turns = gw_turns_new();
@@ -239,7 +258,7 @@ END_TEST
 
 SUITE_MAIN("turns", short_uploads_do_not_cost_their_key_its_turn_for_a_place,
            a_short_upload_that_found_no_worker_is_refused_too, keys_and_addresses_take_turns,
-           behind_one_address_keys_take_turns,
+           behind_one_address_keys_take_turns, places_go_to_different_objects_first,
            a_place_waits_for_the_next_piece_but_not_for_a_slow_client,
            uploads_that_are_stuck_hold_up_no_short_one_and_others_only_briefly,
            one_application_on_a_slow_link_gets_every_part_through,
