@@ -4,7 +4,7 @@
 integration_program(catena_raced catena_raced.c ${CMAKE_SOURCE_DIR}/tools/catena/main.c LIBS catena_cli)
 target_link_options(catena_raced PRIVATE LINKER:--wrap=catena_versions_list,--wrap=catena_append,--wrap=catena_bucket_config_get)
 integration_program(catena_meddled catena_meddled.c ${CMAKE_SOURCE_DIR}/tools/catena/main.c LIBS catena_cli)
-target_link_options(catena_meddled PRIVATE LINKER:--wrap=upload_confirm,--wrap=sync_check_removals)
+target_link_options(catena_meddled PRIVATE LINKER:--wrap=upload_confirm,--wrap=sync_check_removals,--wrap=catena_admin_stop)
 integration_program(catena_paused catena_paused.c ${CMAKE_SOURCE_DIR}/tools/catena/main.c LIBS catena_cli)
 target_link_options(catena_paused PRIVATE LINKER:--wrap=catena_put_stream_commit)
 
@@ -65,7 +65,7 @@ integration_script(cli_mirror_outages cli_mirror.sh 900 long ${bin} outages)
 integration_program(sealed_parts sealed_parts.c LIBS catena_tools_shared catena_static)
 integration_script(cli_mirror_sites second_site.sh 300 ${bin} ${helpers} unversioned mass_deletion split_transaction adopted_second)
 integration_script(cli_mirror_sites_features second_site.sh 900 long ${bin} ${helpers} locks sealed_parts rekey long_history s3_troubles
-                   recreated removed_during_failback failback_lifecycle upload_of_a_killed_mirror appended_parts)
+                   recreated removed_during_failback failback_lifecycle upload_of_a_killed_mirror appended_parts foreign_target)
 integration_script(cli_mirror_sites_deletions second_site.sh 900 long ${bin} ${helpers} renames held_deletions
                    busy_source recreated_target rename_behind_the_listing)
 integration_script(cli_mirror_sites_events second_site.sh 900 long ${bin} ${helpers} kills failover failover_again)

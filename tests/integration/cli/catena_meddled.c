@@ -1,7 +1,10 @@
 /* Linked into a copy of `catena`: another process writes to the file $MEDDLE_FILE at the worst
  * moment. MEDDLE_READS=N: right after each of the first N readings of a file that is uploaded.
- * MEDDLE_PLAN: right after a sync has decided what to remove. */
+ * MEDDLE_PLAN: right after a sync has decided what to remove.
+ * MEDDLE_INTERRUPT: the user presses Ctrl-C at that moment, or right after `admin stop` has given
+ * its order. */
 #include <fcntl.h>
+#include <signal.h>
 #include <stdlib.h>
 #include <unistd.h>
 
@@ -12,6 +15,13 @@
 /* The names are those of the linker's --wrap. */
 __typeof__(upload_confirm) __real_upload_confirm, __wrap_upload_confirm;
 __typeof__(sync_check_removals) __real_sync_check_removals, __wrap_sync_check_removals;
+__typeof__(catena_admin_stop) __real_catena_admin_stop, __wrap_catena_admin_stop;
+
+static void interrupt_if_wanted(void)
+{
+    if (getenv("MEDDLE_INTERRUPT") != NULL)
+        (void)raise(SIGINT);
+}
 
 static void write_digit(int flags, unsigned number)
 {
@@ -37,5 +47,13 @@ enum cli_exit __wrap_sync_check_removals(const struct copy *copy, const struct s
 {
     if (getenv("MEDDLE_PLAN") != NULL)
         write_digit(O_APPEND, 0);
+    interrupt_if_wanted();
     return __real_sync_check_removals(copy, sync);
+}
+
+enum catena_status __wrap_catena_admin_stop(struct catena_client *client)
+{
+    enum catena_status status = __real_catena_admin_stop(client);
+    interrupt_if_wanted();
+    return status;
 }

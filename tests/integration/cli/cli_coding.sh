@@ -79,6 +79,8 @@ policies() {
     holds ".min_bytes == 2097152 and .coded_bytes == $size and .backlog_bytes == 0" \
         "${coding[@]}" photos 2+1 --after 0 --wait
     reads large
+    ok "${coding[@]}" photos
+    printed '^coded +4.0 MiB in 6.0 MiB of fragments; backlog 0 B$'
     holds '.coding | .chunks_coded == 4 and all(.groups[]; .shape == "2+1" and (.nodes | sort) == [1, 2, 3])' \
         locate photos/large
     holds '.coding == null' locate photos/small

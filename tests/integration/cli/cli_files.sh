@@ -76,6 +76,8 @@ refused 2 'not a number' "$catena" sync --delete --max-delete -1 data catena:box
 would 'remove backup/sub/b remove backup/sub/c store backup/new' sync --delete data catena:box/backup
 is 'dry run: 1 to copy, 2 to remove, 1 unchanged' eval "\"\$catena\" sync -n --delete data catena:box/backup | tail -1"
 refused 2 'did you mean --preserve' "$catena" sync -av data catena:box/backup
+MEDDLE_INTERRUPT=1 refused 130 'interrupted: nothing was changed' \
+    env --default-signal=INT "$meddled" sync --delete data catena:box/backup
 is 'a lost+found/ sub/b sub/c' keys_in box/backup
 holds '.files == 1 and .removed == 2' sync --delete --max-delete 2 data catena:box/backup
 for target in restored catena:other/backup; do
@@ -304,10 +306,31 @@ if [ "$(id -u)" = 0 ]; then
     is 555 stat -c %a home/tree/locked
     ok rm -r box/tree/locked
     catena=as_user holds '.removed == 3' sync -p --delete catena:box/tree home/tree
+    # Root without the right to give files away, as on a share with root squash.
+    powerless=(setpriv --inh-caps -chown --bounding-set -chown)
+    if "${powerless[@]}" true 2>/dev/null; then
+        ok cp -p tree/plain catena:box/owned
+        refused 1 'owner or times of owned.*content is complete' "${powerless[@]}" "$catena" cp -p catena:box/owned owned
+        is '750 0 plain' echo "$(stat -c '%a %u' owned) $(<owned)"
+    fi
 else
     skip_part "changing the owner of a file needs root"
 fi
 chmod -R u+w tree copy
+
+say "what cannot be read is not taken for deleted"
+user=("$catena")
+[ "$(id -u)" != 0 ] || user=(setpriv --reuid 65534 --regid 65534 --clear-groups env HOME=home ./user-catena)
+fill shut a dir/b gone && ok sync shut catena:box/shut && rm shut/gone && chmod 0 shut/dir
+refused 1 'cannot read shut/dir.*denied' "${user[@]}" sync --delete shut catena:box/shut
+is 'a dir/b gone' keys_in box/shut
+chmod 777 shut && fill shut stray && ok rm box/shut/dir/b
+refused 1 'cannot read shut/dir.*denied' "${user[@]}" sync --delete catena:box/shut shut
+chmod 755 shut/dir
+is $'dir/b\nstray' cat shut/dir/b shut/stray
+ln -s a shut/stray.catena-meta
+refused 1 'cannot read the attributes of shut/stray' "$catena" cp --sidecar shut/stray catena:box/shut/stray
+refused 3 'no such key' "$catena" stat box/shut/stray
 
 say "--include and --exclude"
 fill site a.jpg a.tmp cache/b.jpg pics/c.jpg pics/d.txt text/e.txt && chmod 700 site/pics
@@ -401,6 +424,14 @@ fill forgotten a a.catena-meta b b.catena-meta
 ok cp -r forgotten catena:box/forgotten
 is 1 grep -c -e --sidecar "$work/stderr"
 is 'a a.catena-meta b b.catena-meta' keys_in box/forgotten
+
+say "--preserve and an encrypted object"
+fill secret file && s3 box/secret/file -T secret/file -H 'x-amz-server-side-encryption: AES256'
+refused 0 'times of secret/file are not stored' "$catena" sync -p secret catena:box/secret
+is file s3 box/secret/file
+
+say "du without a bucket counts each"
+holds '[.items[].bucket] == ["box", "left", "other", "right", "vault"]' du
 
 say "content types"
 is image/jpeg header box/site/a.jpg content-type

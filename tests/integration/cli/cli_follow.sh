@@ -32,6 +32,9 @@ holds '.files == 0' sync down catena:logs/dir
 echo two >down/small && touch -d tomorrow down/small
 holds '.files == 1' sync down catena:logs/dir
 gives two cat logs/dir/small
+{ echo short && head -c 17M /dev/zero; } >endless
+refused 1 'more than 16 MiB; its first 6 bytes were appended' "$catena" append --lines endless logs/endless
+gives short cat logs/endless
 
 say "metadata that was changed meanwhile is not set back"
 ok cp --sidecar one catena:logs/raced

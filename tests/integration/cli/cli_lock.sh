@@ -35,6 +35,20 @@ until_true 60 "one waits" waiters '["second"]'
 "$catena" lock --note third jobs/a -- sh -c 'kill -TERM $$' &
 third=$!
 until_true 60 "two wait" waiters '["second", "third"]'
+ok lock jobs/a
+shown=$(sed -E 's/token [0-9.]+$/token T/; /^waits/s/  ttl .*//' "$work/stdout")
+[ "$shown" = $'holds  exclusive  first  ttl 60 s  token T\nwaits  exclusive  second\nwaits  exclusive  third' ] ||
+    complain "the claims are shown as: $shown"
+# A shell ends its script at Ctrl-C only if the child has died of the signal. $? does not tell that from status 130.
+python3 - "$catena" <<'END' || complain "a waiter does not die of Ctrl-C"
+import signal, subprocess, sys, time
+signal.signal(signal.SIGINT, signal.SIG_DFL)
+with subprocess.Popen([sys.argv[1], "lock", "--note", "fourth", "-w", "60", "jobs/a", "--", "touch", "ran"]) as waiter:
+    while waiter.poll() is None and b"fourth" not in subprocess.check_output([sys.argv[1], "lock", "jobs/a"]):
+        time.sleep(0.02)
+    waiter.send_signal(signal.SIGINT)
+    assert waiter.wait() == -signal.SIGINT
+END
 kill -TERM $second
 ends 130 $second
 kill -USR1 $first

@@ -601,9 +601,9 @@ class TroubledServer(BaseHTTPRequestHandler):
         troubles = self.server.troubles.get(self.command)
         if self.headers["x-amz-security-token"] != self.server.token:
             troubles = [(400, "ExpiredToken")]
-        if troubles:
-            status, code = troubles.pop()
-            data, headers = f"<Error><Code>{code}</Code></Error>".encode(), {}
+        if troubles and (trouble := troubles.pop()):  # None lets one request pass
+            status, code = trouble
+            data, headers = f"<Error><Code>{code}</Code></Error>".encode() if code else b"<html>Welcome</html>", {}
         else:
             url = urllib.parse.urlsplit(self.path)
             query = dict(urllib.parse.parse_qsl(url.query, keep_blank_values=True))
@@ -667,6 +667,23 @@ def case_upload_of_a_killed_mirror():
         run(mirror)
         server.shutdown()
     equal(sorted(uploads()), sorted(others))
+
+
+def case_foreign_target():
+    """A target without ACLs, behind a proxy that answers the start and the end of an upload with a web page."""
+    run("catena $A mb foreign; catena $B mb abroad")
+    a.put("foreign/large", bytes(9 << 20))
+    run("echo 1 >hidden; echo 'acl: private' >hidden.catena-meta; catena $A cp --sidecar hidden catena:foreign/hidden")
+    with ThreadingHTTPServer(("127.0.0.1", 9003), TroubledServer) as server:
+        server.token, server.troubles = None, {"POST": [(200, None), None, (200, None)]}
+        server.hooks = {"PUT /abroad/hidden?acl=": lambda: server.troubles.update(PUT=[(501, "NotImplemented")])}
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        said = run(f"AWS_ACCESS_KEY_ID=admin AWS_SECRET_ACCESS_KEY={SECRET} catena $A mirror --once --jobs 1 "
+                   "--endpoint http://127.0.0.1:9003 foreign abroad 2>&1")
+        server.shutdown()
+    assert "the target has no ACLs, so private objects such as abroad/hidden" in said, said
+    assert not any(server.troubles.values())
+    equal((b.bodies("abroad/hidden"), b.bodies("abroad/large")), ([b"1\n"], [bytes(9 << 20)]))
 
 
 def case_appended_parts():

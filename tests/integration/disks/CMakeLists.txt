@@ -35,7 +35,7 @@ integration_script(recovery_alone recovery.sh 300 ${bin} alone)
 integration_script(recovery_three recovery.sh 300 long ${bin} three)
 
 integration_script(damaged_snapshots damaged_snapshots.sh 200 ${bin})
-integration_script(power_off power_off.sh 120 ${bin})
+integration_script(power_off power_off.sh 120 ${bin} ${helpers}/catena_meddled)
 integration_script(lost_values lost_values.sh 120 ${bin})
 integration_script(values_dir values_dir.sh 300 long ${bin})
 integration_script(disk_not_mounted disk_not_mounted.sh 300 ${bin})

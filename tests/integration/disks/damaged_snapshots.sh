@@ -75,6 +75,9 @@ until_true 30 "another bucket gets a snapshot" "$catena" snapshot create vault m
 "$catena" snapshot restore -q vault@old || complain "the intact snapshot is not restored"
 
 say "the range is given up"
+"$catena" admin give-up all --dry-run --json | jq -e '.result == "planned" and .chains == [0]' >/dev/null ||
+    complain "the dry run does not name the chain"
+refused 8 "corrupt or lost" "$catena" put "$work/whole" "logs/$lost"
 "$catena" admin give-up 0 --yes >"$work/given-up" 2>&1 || die "give-up: $(cat "$work/given-up")"
 until_true 30 "a lost key can be written" "$catena" put "$work/whole" "logs/$lost"
 "$catena" snapshot create -q logs after || complain "create"
@@ -87,6 +90,8 @@ until_true 30 "the marks outlast a restart" damaged_are "films@old logs@old"
 status_is '(.notices | test("logs@old")) and (.alarms | test("logs@old") | not)' >/dev/null || complain "no notice"
 refused 8 "nothing was restored.*--partial" "$catena" snapshot restore logs@old
 "$catena" snapshot restore -q --no-undo logs@old/in/1999 || complain "an intact path is not restored"
+for path in in "$lost"; do refused 8 "nothing was restored.*--partial" "$catena" snapshot restore "logs@old/$path"; done
+refused 3 "has nothing at" "$catena" snapshot restore logs@old/in/1 # the lost keys only begin like this path
 refused 8 "logs/$lost: the snapshot may have lost it" "$catena" snapshot restore --partial --json logs@old
 jq -e '.restored == 1 and .removed == 1 and (.lost_ranges | length == 1) and (.is_complete | not)' \
     "$work/stdout" >/dev/null || complain "the partial restore: $(cat "$work/stdout")"

@@ -2,7 +2,7 @@
 # A cluster is drained, switched off in a bad order, and started again with all of its nodes, or with two of three:
 # nothing is copied. What a stop does when something is in its way.
 #
-#   power_off.sh BIN
+#   power_off.sh BIN MEDDLED     MEDDLED: the test program catena_meddled
 set -uo pipefail
 . "$(dirname "$0")/../lib/daemons.sh"
 
@@ -72,6 +72,9 @@ members_are 3 >/dev/null || complain "not every chain has three members after tw
 "$catena" admin stop >/dev/null || complain "stop"
 "$catena" admin start >/dev/null || complain "start"
 until_true 5 "the cluster goes on when told to" is_writable
+MEDDLE_INTERRUPT=1 refused 130 'the cluster keeps running' env --default-signal=INT "$2" admin stop
+until_true 20 "an interrupted stop is called off" is_stopped none
+until_true 20 "the cluster goes on after an interrupted stop" is_writable
 stop master-1
 stop master-2
 refused 6 'no majority of masters' "$catena" admin stop

@@ -170,10 +170,36 @@ START_TEST(composite_checksum_needs_the_part_boundaries)
 }
 END_TEST
 
+static bool are_equal_policies(const char *first, const char *second)
+{
+    struct text a = {0};
+    struct text b = {0};
+    text_append(&a, "{\"Statement\":[{%s}]}", first);
+    text_append(&b, "{\"Statement\":[{%s}]}", second);
+    bool is_equal = import_sections_equal(GW_SECTION_POLICY, &a, &b);
+    ck_assert(import_sections_equal(GW_SECTION_POLICY, &b, &a) == is_equal);
+    text_release(&a);
+    text_release(&b);
+    return is_equal;
+}
+
+START_TEST(policies_are_equal_in_any_order_but_differ_by_any_word)
+{
+    const char *policy = "\"Effect\":\"Deny\",\"Action\":[\"a\",\"b\"]";
+    ck_assert(are_equal_policies(policy, "\"Action\":[\"b\",\"a\"],\"Effect\":\"Deny\""));
+    ck_assert(!are_equal_policies(policy, "\"Effect\":\"Allow\",\"Action\":[\"a\",\"b\"]"));
+    ck_assert(!are_equal_policies(policy, "\"Effect\":\"Deny\",\"NotAction\":[\"a\",\"b\"]"));
+    ck_assert(!are_equal_policies(policy, "\"Effect\":\"Deny\",\"Action\":[\"a\",\"a\"]"));
+    ck_assert(!are_equal_policies(policy, "\"Effect\":\"Deny\",\"Action\":[]"));
+    ck_assert(!are_equal_policies(policy, "\"Effect\":\"Deny\""));
+}
+END_TEST
+
 SUITE_MAIN("cli_import_core", key_is_held_only_while_pages_continue_it,
            times_count_only_where_markers_are_listed_apart,
            null_version_that_is_listed_last_goes_where_its_time_puts_it,
            reserved_tag_does_not_cost_the_other_tags, partial_or_repeated_history_is_inconsistent,
            transitions_do_not_cost_the_other_actions,
            denial_that_would_miss_the_new_name_refuses_the_policy,
-           composite_checksum_needs_the_part_boundaries)
+           composite_checksum_needs_the_part_boundaries,
+           policies_are_equal_in_any_order_but_differ_by_any_word)

@@ -1,5 +1,7 @@
 #include "tools/catena/common/pool.h"
 
+#include <unistd.h>
+
 #include "tests/unit/base/suite.h"
 
 static const struct cli cli = {.is_quiet = true, .timeout_ms = 60000};
@@ -141,6 +143,36 @@ START_TEST(races_are_counted_and_outages_are_timed)
 }
 END_TEST
 
+/* What a terminal of unknown width gets after a minute. */
+static void draw(uint64_t done, uint64_t total, char *out, size_t size)
+{
+    char title[200] = {0};
+    int ends[2];
+    memset(title, 't', sizeof title - 1);
+    struct progress progress = {.what = title, .is_shown = true, .began_ms = clock_ms() - 60000};
+    int usual = dup(STDERR_FILENO);
+    ck_assert(usual >= 0 && pipe(ends) == 0 && dup2(ends[1], STDERR_FILENO) >= 0);
+    progress_update(&progress, done, total, 7);
+    ck_assert(dup2(usual, STDERR_FILENO) >= 0 && close(usual) == 0 && close(ends[1]) == 0);
+    ssize_t length = read(ends[0], out, size - 1);
+    ck_assert(length > 0 && close(ends[0]) == 0);
+    out[length] = '\0';
+    ck_assert_uint_lt(strlen(out), strlen("\r\033[K") + 80);
+}
+
+START_TEST(progress_fits_one_line)
+{
+    char line[512];
+    draw(1u << 20, 4u << 20, line, sizeof line);
+    ck_assert_ptr_nonnull(strstr(line, "t  [######..................]  25%  7 files  1.0 MiB  "));
+    ck_assert_ptr_nonnull(strstr(line, " left"));
+    draw(5u << 20, 4u << 20, line, sizeof line); /* a file has grown */
+    ck_assert(strstr(line, "#] 100%") != NULL && strstr(line, " left") == NULL);
+    draw(1u << 20, PROGRESS_UNKNOWN, line, sizeof line);
+    ck_assert_ptr_nonnull(strstr(line, "t  7 files  1.0 MiB  "));
+}
+END_TEST
+
 SUITE_MAIN("cli_pool", count_is_bounded, bytes_are_bounded, piece_larger_than_the_pool_goes_alone,
            all_tasks_run_and_the_main_thread_prints_their_reports,
-           races_are_counted_and_outages_are_timed)
+           races_are_counted_and_outages_are_timed, progress_fits_one_line)

@@ -219,6 +219,34 @@ START_TEST(the_only_master_moves_and_its_old_copy_never_starts)
 }
 END_TEST
 
+START_TEST(an_unfinished_copy_of_the_master_is_removed_and_nothing_else)
+{
+    start_host(3);
+    ck_assert_int_eq(tree_copy(path_of(0, "master"), path_of(1, "master.moving")), ERR_OK);
+    ck_assert_int_eq(symlink(path_of(0, "master"), path_of(1, "master.moving/link")), 0);
+    ck_assert(reopen() && host.volumes.home_slot == 0);
+    ck_assert_int_ne(access(path_of(1, "master.moving"), F_OK), 0);
+    ck_assert_int_ne(access(path_of(1, "master"), F_OK), 0);
+    ck_assert_int_eq(access(path_of(0, "master/store/log"), F_OK), 0);
+    end_host();
+}
+END_TEST
+
+START_TEST(a_link_to_an_absent_disk_is_waited_for)
+{
+    char disk[PATH_MAX];
+    start_host(3);
+    volumes_close(&host.volumes);
+    text_format(disk, sizeof disk, "%s/mounted", host.root);
+    ck_assert_int_eq(rename(host.directories.items[2], path_of(0, "../unmounted")), 0);
+    ck_assert_int_eq(symlink(disk, host.directories.items[2]), 0);
+    ck_assert(reopen() && host.volumes.count == 2 && reports("leads nowhere"));
+    ck_assert_int_eq(rename(path_of(0, "../unmounted"), disk), 0);
+    ck_assert(reopen() && host.volumes.count == 3);
+    end_host();
+}
+END_TEST
+
 START_TEST(a_new_disk_does_not_vouch_for_the_only_master)
 {
     struct volumes *volumes = &host.volumes;
@@ -310,6 +338,7 @@ SUITE_MAIN("server_volumes", a_disk_that_has_returned_is_not_called_gone,
            a_failed_disk_is_withdrawn_and_taken_back,
            a_new_disk_does_not_start_a_cluster_while_the_old_one_is_out,
            the_only_master_moves_and_its_old_copy_never_starts,
-           a_new_disk_does_not_vouch_for_the_only_master,
+           an_unfinished_copy_of_the_master_is_removed_and_nothing_else,
+           a_link_to_an_absent_disk_is_waited_for, a_new_disk_does_not_vouch_for_the_only_master,
            with_two_disks_the_only_master_stays_and_needs_no_other,
            a_former_home_can_take_over_again, notices_outlast_a_restart_and_name_an_older_copy)
