@@ -39,6 +39,15 @@ class Files(TwoHosts):
         self.assertEqual(os.getxattr(self.b / "g", "user.Any Name"), b"\0\xff %")
         self.assertEqual(keys(self.bucket, ".catena-mount/renames/"), [])
 
+    def test_removing_an_attribute_keeps_the_others_and_the_contents(self):
+        put(self.bucket, self.prefix + "f", b"kept", x_amz_meta_colour="red", x_amz_meta_size="large")
+        os.removexattr(self.a / "f", "user.catena.meta.colour")
+        answer = s3.request("GET", self.bucket, self.prefix + "f")
+        self.assertEqual((answer.body, answer.headers["x-amz-meta-size"]), (b"kept", "large"))
+        self.assertNotIn("x-amz-meta-colour", answer.headers)
+        with fails(errno.ENODATA):
+            os.removexattr(self.a / "f", "user.catena.meta.colour")
+
     @unittest.skipUnless(has_all_users, "there is only one user here")
     def test_owners_and_modes_are_enforced(self):
         (self.a / "f").write_text("x")

@@ -169,6 +169,7 @@ def check_browsers(api):
     api("ListKeys", headers={"Origin": own})
     assert send(api.address, "GET", "/", headers={"Sec-Fetch-Site": "cross-site", "Sec-Fetch-Dest": "document"}).status == 200
     assert send(api.address, "GET", "/data/object").status == 404
+    assert send(api.address, "GET", "/status", headers={"Content-Length": "many"}).status == 400
     ask = {"Access-Control-Request-Method": "GET", "Access-Control-Request-Headers": "authorization"}
     for origin, status in ((own, 200), ("https://console.test", 200), ("https://console.test.other.test", 403)):
         for path in ("/", "/data/object"):

@@ -91,6 +91,19 @@ control("DELETE", "single", remove="a")
 expect("the last tag takes the set along", s3.request("GET", "single", parameters={"tagging": ""}), 404, "NoSuchTagSet")
 check("an empty list", tags_in(expect("list", control("GET", "single"), 200)) == {})
 
+section("the size of all configuration")
+create("crowded", {"a": "b"})
+rules = "".join(f"<Rule><Filter><Prefix>{i:01000}</Prefix></Filter><Status>Disabled</Status><Expiration><Days>1</Days></Expiration></Rule>"
+                for i in range(380))
+origins = "".join(f"<AllowedOrigin>https://{i:0500}.test</AllowedOrigin>" for i in range(100))
+cors = f"<CORSConfiguration><CORSRule><AllowedMethod>GET</AllowedMethod>{origins}</CORSRule></CORSConfiguration>".encode()
+expect("large rules", s3.request("PUT", "crowded", parameters={"lifecycle": ""},
+                                 body=f"<LifecycleConfiguration>{rules}</LifecycleConfiguration>".encode()), 200)
+answer = expect("too much together", s3.request("PUT", "crowded", parameters={"cors": ""}, body=cors), 400, "MaxMessageLengthExceeded")
+check("it names the limit", b"448 KiB" in answer.body, answer.body)
+expect("no rules", s3.request("DELETE", "crowded", parameters={"lifecycle": ""}), 204)
+expect("now it fits", s3.request("PUT", "crowded", parameters={"cors": ""}, body=cors), 200)
+
 section("blocked encryption types")
 KEY = bytes(range(32))
 SSE_C = {"x-amz-server-side-encryption-customer-algorithm": "AES256",

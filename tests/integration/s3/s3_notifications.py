@@ -23,6 +23,7 @@ GATEWAY = [f"{BIN}/catena-gateway", f"--keys={WORK}/keys", "--listen=127.0.0.1:0
 
 class Handler(http.server.BaseHTTPRequestHandler):
     protocol_version = "HTTP/1.1"
+    disable_nagle_algorithm = True  # or the body waits for an acknowledgement of the head
 
     def do_POST(self):
         message = json.loads(self.rfile.read(int(self.headers["content-length"])))
@@ -30,8 +31,9 @@ class Handler(http.server.BaseHTTPRequestHandler):
         if status == 200:
             self.server.messages.append(message)
         self.send_response(status)
-        self.send_header("Content-Length", "0")
+        self.send_header("Content-Length", "2")
         self.end_headers()
+        self.wfile.write(b"{}")
 
     def log_message(self, *arguments):
         pass

@@ -1,9 +1,11 @@
 """Clients that move bytes steadily, but too slowly to wake the gateway. All run side by side.
-Usage: s3_slow_clients.py PLAIN SECURE CROWDED. The first two have --idle 3s, the third --requests 1."""
+Usage: s3_slow_clients.py PLAIN SECURE CROWDED LITTLE. The first two have --idle 3s, the third --requests 1, and the
+last one --memory 16MiB and encryption keys."""
 
 import concurrent.futures
 import contextlib
 import http.client
+import os
 import socket
 import ssl
 import sys
@@ -13,7 +15,7 @@ import urllib.parse
 from s3_harness import SECRET, check, expect, finish
 from s3_signer import Client
 
-PLAIN, SECURE, CROWDED = sys.argv[1:]
+PLAIN, SECURE, CROWDED, LITTLE = sys.argv[1:]
 SLOW_SECONDS = 7  # longer than --idle and than the 5 s of a closing connection
 SIZES = {"large": 16 << 20, "buffered": 1 << 20}  # more and less than the kernel takes at once
 TLS = ssl.create_default_context()
@@ -85,6 +87,14 @@ def a_download_that_stops_is_cut(url):
     return response.status == 200 and read_rest(response) < SIZES["large"]
 
 
+def encrypted_downloads_go_on_where_they_have_paused(url):
+    value = os.urandom(6 << 20)
+    Client(url, "AKIATEST", SECRET).request("PUT", "slow", "encrypted", headers={"x-amz-server-side-encryption": "AES256"}, body=value)
+    downloads = [get(url, "encrypted") for _ in range(12)]  # so many that memory is short
+    time.sleep(SLOW_SECONDS / 2)  # the gateway gives up its buffers after a second without progress
+    return all(response.read() == value for _, response in downloads)
+
+
 def an_upload_of_one_slow_tls_record_is_stored(url):
     raw, incoming, outgoing = dial(url), ssl.MemoryBIO(), ssl.MemoryBIO()
     session = TLS.wrap_bio(incoming, outgoing)
@@ -128,6 +138,7 @@ downloads = (a_steady_download_is_complete, a_connection_is_not_idle_before_its_
              a_closing_connection_delivers_its_response, a_download_that_stops_is_cut)
 claims = [(claim, url) for claim in downloads for url in (PLAIN, SECURE)]
 claims += [(an_upload_of_one_slow_tls_record_is_stored, SECURE),
+           (encrypted_downloads_go_on_where_they_have_paused, LITTLE),
            (a_steady_download_keeps_its_slot_and_one_that_stops_loses_it, CROWDED)]
 with concurrent.futures.ThreadPoolExecutor(len(claims)) as pool:
     runs = {f"{claim.__name__} at {url}": pool.submit(claim, url) for claim, url in claims}

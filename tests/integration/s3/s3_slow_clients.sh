@@ -8,6 +8,9 @@ plain=$url
 start secure --idle 3s --tls-cert "$work/tls.crt" --tls-key "$work/tls.key"
 secure=$url
 start crowded --requests 1
-good python3 "$here/s3_slow_clients.py" "$plain" "$secure" "$url"
+crowded=$url
+(umask 077 && openssl rand -hex 32 >"$work/encryption-keys")
+start little --memory 16MiB --encryption-keys "$work/encryption-keys"
+good python3 "$here/s3_slow_clients.py" "$plain" "$secure" "$crowded" "$url"
 tell
 verdict

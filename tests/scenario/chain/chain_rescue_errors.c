@@ -6,6 +6,7 @@
 #include "chainnode/core/format/rows_multi.h"
 #include "chainnode/core/format/rows_sum.h"
 #include "tests/scenario/chain/lib/set_aside_copy.h"
+#include "tests/scenario/salvage/salvaged.h"
 
 enum { SETTLE_US = 1000000 };
 
@@ -507,6 +508,15 @@ START_TEST(object_lock_keeps_a_moved_copy_with_a_record_that_cannot_be_decoded)
 }
 END_TEST
 
+START_TEST(a_salvage_finds_the_objects_of_a_moved_copy)
+{
+    (void)write_moved_copy(WIRE_COPY_SET_ASIDE, 0, 2);
+    return_and_join();
+    /* The fixture publishes the large object without its checksum. */
+    ck_assert_str_eq(salvaged("12"), "aside:lost-a=a aside:lost-b=b aside:lost-large! kept=kept");
+}
+END_TEST
+
 int main(void)
 {
     const TTest *const tests[] = {
@@ -535,6 +545,7 @@ int main(void)
         a_read_error_fails_the_listing_of_a_moved_copy_and_does_not_shorten_it,
         a_moved_copy_with_a_corrupt_block_is_read_on_but_never_recovered,
         object_lock_keeps_a_moved_copy_with_a_record_that_cannot_be_decoded,
+        a_salvage_finds_the_objects_of_a_moved_copy,
     };
     const TTest *const locked[] = {a_locked_version_with_an_unreadable_chunk_is_not_discarded};
     return fixture_run("chain_rescue_errors", tests, ARRAY_COUNT(tests), aside_lose_objects) |

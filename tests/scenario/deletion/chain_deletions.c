@@ -289,6 +289,20 @@ START_TEST(a_child_that_is_restarted_in_the_same_epoch_as_its_parent_reports_its
 }
 END_TEST
 
+START_TEST(a_holder_has_obeyed_only_when_the_lost_history_is_gone)
+{
+    uint64_t version = add_record(WIRE_DELETED_HISTORY, 0, lose_a_history());
+    for (uint64_t group = 100; group < 100 + WIRE_DELETIONS_KEPT; group++)
+        add_record(WIRE_DELETED_GROUP, group, 0);
+    push_and_wait(6);
+    ck_assert_uint_eq(obeyed[4], version - 1);
+    world->rescued_version = UINT64_MAX; /* node 1 is removed */
+    push_and_wait(12);
+    ck_assert_uint_eq(count_fragments(), 6);
+    ck_assert_uint_ge(obeyed[4], version);
+}
+END_TEST
+
 int main(void)
 {
     const TTest *tests[] = {
@@ -303,6 +317,7 @@ int main(void)
         a_set_aside_copy_goes_only_on_the_order_of_the_masters,
         an_order_does_not_cover_a_later_restart,
         a_child_that_is_restarted_in_the_same_epoch_as_its_parent_reports_its_lost_history,
+        a_holder_has_obeyed_only_when_the_lost_history_is_gone,
     };
     return fixture_run("chain_deletions", tests, ARRAY_COUNT(tests), set_up);
 }

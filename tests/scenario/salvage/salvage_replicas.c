@@ -432,6 +432,17 @@ START_TEST(a_higher_position_of_another_history_hides_no_lost_object)
 }
 END_TEST
 
+START_TEST(two_buckets_never_get_one_name)
+{
+    struct salvage_catalog catalog = {0};
+    salvage_catalog_name(&catalog, 7, slice_of_text("photos"));
+    salvage_catalog_name(&catalog, 8, slice_of_text("photos"));
+    ck_assert_str_eq(salvage_catalog_bucket(&catalog, 7)->name, "photos");
+    ck_assert_str_eq(salvage_catalog_bucket(&catalog, 8)->name, "_bucket-8");
+    salvage_catalog_release(&catalog);
+}
+END_TEST
+
 int main(void)
 {
     const TTest *tests[] = {
@@ -461,6 +472,7 @@ int main(void)
         a_split_neither_doubles_nor_revives_objects,
         what_a_restart_has_lost_is_set_aside_before_and_after_its_node_does_so,
         a_higher_position_of_another_history_hides_no_lost_object,
+        two_buckets_never_get_one_name,
     };
     return fixture_run("salvage_replicas", tests, ARRAY_COUNT(tests), snapshots_set_up);
 }

@@ -85,6 +85,8 @@ START_TEST(a_session_has_its_own_identity_and_that_of_its_parent)
         {DENY GET ON("*") IF("StringNotEquals", "aws:PrincipalType", "User"), false, true},
         {DENY GET ON("*") IF("StringEquals", "aws:PrincipalType", "User"), true, true},
         {ALLOW GET ON("*") IF("StringEquals", "aws:PrincipalType", "User"), true, true},
+        {DENY GET ON("*") IF("Bool", "aws:PrincipalIsAWSService", "false"), true, true},
+        {ALLOW GET ON("*") IF("Bool", "aws:PrincipalIsAWSService", "true"), false, false},
     };
     check_pairs(pairs, COUNT(pairs), (struct gw_policy_question){.session = "x-admin"});
 }

@@ -142,15 +142,17 @@ START_TEST(a_range_misses_until_its_first_block_is_loaded)
     begin();
     put(store, 7, 1, TINY_BYTES);
     flush();
-    kv_store_drop_cache(store);
-    for (unsigned round = 0; round < 2; round++) {
+    for (unsigned round = 0; round < 4; round++) {
+        bool is_loaded = round % 2 == 1;
+        if (!is_loaded)
+            kv_store_drop_cache(store);
         kv_cached_begin(&cached, NULL, false);
-        struct kv_scan scan =
-            kv_scan_heads(&cached.kv, CHUNKS, slice_of_text("0"), slice_of_text("1"));
-        ck_assert(kv_scan_next(&scan) == (round == 1));
+        struct kv_scan scan = (round < 2 ? kv_scan_heads : kv_scan_begin)(
+            &cached.kv, CHUNKS, slice_of_text("0"), slice_of_text("1"));
+        ck_assert(kv_scan_next(&scan) == is_loaded);
         ck_assert_int_eq(kv_scan_end(&scan), ERR_OK);
-        ck_assert(cached.has_missed == (round == 0));
-        if (round == 0)
+        ck_assert(cached.has_missed == !is_loaded);
+        if (!is_loaded)
             kv_loads_free(load_miss(NULL));
     }
     end();

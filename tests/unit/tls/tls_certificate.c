@@ -313,6 +313,24 @@ START_TEST(revoked_certificate_is_replaced_without_a_connection)
 }
 END_TEST
 
+START_TEST(key_with_a_password_is_refused)
+{
+    struct certificates ours;
+    certificates_init(&ours, 1);
+    BIO *file = BIO_new(BIO_s_mem());
+    ck_assert_int_eq(PEM_write_bio_X509(file, ours.authority->own), 1);
+    ck_assert_int_eq(PEM_write_bio_PrivateKey(file, ours.authority->key, EVP_aes_256_cbc(),
+                                              (const unsigned char *)"secret", 6, NULL, NULL),
+                     1);
+    ck_assert_int_eq(BIO_write(file, "", 1), 1);
+    char *pem = NULL;
+    (void)BIO_get_mem_data(file, &pem);
+    expect_unusable(pem, "without a password");
+    BIO_free(file);
+    certificates_release(&ours);
+}
+END_TEST
+
 SUITE_MAIN("tls_certificate", certificate_names_cluster_role_and_number,
            grants_are_kept_and_who_does_not_know_them_refuses_the_certificate,
            certificate_for_hosts_is_checked_by_name_and_opens_nothing_inside,
@@ -321,4 +339,4 @@ SUITE_MAIN("tls_certificate", certificate_names_cluster_role_and_number,
            parts_that_do_not_belong_together_are_refused, file_that_others_may_use_is_refused,
            holder_of_a_certificate_is_no_authority,
            replaced_file_is_read_again_and_a_bad_one_is_not_taken,
-           revoked_certificate_is_replaced_without_a_connection)
+           revoked_certificate_is_replaced_without_a_connection, key_with_a_password_is_refused)

@@ -141,6 +141,25 @@ START_TEST(who_does_not_ask_stops_at_a_damaged_row_with_an_error)
 }
 END_TEST
 
+START_TEST(a_repair_gets_the_rows_on_both_sides_of_a_corrupt_block)
+{
+    const struct cn_key block = key_of(DAMAGED + 2);
+    const struct cn_key end = cn_key_chain(CHAIN + 1);
+    struct cn_key from = key_of(DAMAGED + 1);
+    kv_memory_cut(store, CN_FAMILY_CHUNKS, cn_key_slice(&block), ERR_CORRUPT);
+    for (unsigned side = 0; side < 2; side++) {
+        struct cn_key next;
+        struct buf *rows;
+        ck_assert_int_eq(cn_sync_pack_readable(core, CN_FAMILY_CHUNKS, cn_key_slice(&from),
+                                               cn_key_slice(&end), &rows, &next),
+                         ERR_OK);
+        ck_assert_uint_eq(count(rows), 1);
+        ck_assert((next.length == 0) == (side == 1));
+        from = next;
+    }
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("cn_sync_damage");
@@ -151,6 +170,7 @@ int main(void)
     tcase_add_test(tests, a_row_that_was_put_again_is_packed_again);
     tcase_add_test(tests, a_row_with_an_impossible_key_is_no_damaged_value);
     tcase_add_test(tests, who_does_not_ask_stops_at_a_damaged_row_with_an_error);
+    tcase_add_test(tests, a_repair_gets_the_rows_on_both_sides_of_a_corrupt_block);
     suite_add_tcase(suite, tests);
     SRunner *runner = srunner_create(suite);
     srunner_run_all(runner, CK_NORMAL);

@@ -5,6 +5,7 @@
 
 static unsigned dials;
 static unsigned dials_before_core;
+static unsigned corrupt_starts; /* so many of the next starts of the core meet a corrupt block */
 
 __typeof__(transport_dial) __wrap_transport_dial;
 __typeof__(cn_core_new) __real_cn_core_new, __wrap_cn_core_new;
@@ -24,6 +25,10 @@ enum err __wrap_cn_core_new(const struct cn_options *options, uint64_t seed, uin
                             const struct kv *kv, struct cn_core **ret_core)
 {
     dials_before_core = dials;
+    if (corrupt_starts > 0) {
+        corrupt_starts--;
+        return ERR_CORRUPT;
+    }
     return __real_cn_core_new(options, seed, now_us, kv, ret_core);
 }
 
@@ -32,14 +37,11 @@ void __wrap_node_loop(struct node *node)
     (void)node;
 }
 
-/* A master that is being restored takes a connection without heartbeats for a sign of other
- * masters, and the core may need long to read or rebuild its store. */
-START_TEST(no_master_is_dialed_until_the_core_has_started)
+/* Returns its exit status. */
+static int run_node(char *directory)
 {
-    char directory[256];
     struct node_settings settings;
     struct text text;
-    temp_directory_make(directory, sizeof directory);
     text_init(&text);
     char *argv[] = {(char *)"catena-node",
                     (char *)"--id=1",
@@ -50,13 +52,38 @@ START_TEST(no_master_is_dialed_until_the_core_has_started)
                     directory};
     enum args_outcome outcome = node_settings_parse(ARRAY_COUNT(argv), argv, &settings, &text);
     ck_assert_msg(outcome == ARGS_RUN, "%s", text_cstr(&text));
-    ck_assert_int_eq(node_run(&settings, -1, 0), 0);
-    ck_assert_uint_eq(dials_before_core, 0);
-    ck_assert_uint_eq(dials, 1);
+    dials = 0;
+    int status = node_run(&settings, -1, 0);
     node_settings_release(&settings);
     text_release(&text);
+    return status;
+}
+
+/* A master that is being restored takes a connection without heartbeats for a sign of other
+ * masters, and the core may need long to read or rebuild its store. */
+START_TEST(no_master_is_dialed_until_the_core_has_started)
+{
+    char directory[256];
+    temp_directory_make(directory, sizeof directory);
+    ck_assert_int_eq(run_node(directory), 0);
+    ck_assert_uint_eq(dials_before_core, 0);
+    ck_assert_uint_eq(dials, 1);
     temp_directory_remove(directory);
 }
 END_TEST
 
-SUITE_MAIN("test_start", no_master_is_dialed_until_the_core_has_started)
+START_TEST(a_core_that_meets_a_corrupt_block_gets_one_more_start)
+{
+    for (unsigned failures = 1; failures <= 2; failures++) {
+        char directory[256];
+        temp_directory_make(directory, sizeof directory);
+        corrupt_starts = failures;
+        ck_assert((run_node(directory) == 0) == (failures == 1));
+        ck_assert_uint_eq(dials, failures == 1 ? 1 : 0);
+        temp_directory_remove(directory);
+    }
+}
+END_TEST
+
+SUITE_MAIN("test_start", no_master_is_dialed_until_the_core_has_started,
+           a_core_that_meets_a_corrupt_block_gets_one_more_start)

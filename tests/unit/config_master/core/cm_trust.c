@@ -1,10 +1,11 @@
-/* Certificates that were revoked, and the order to speak TLS only (D42). */
+/* Revoked certificates, the order to speak TLS only (D42), and blocked encryption keys (R175). */
 #include <check.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/buf.h"
 #include "base/features.h"
+#include "base/text.h"
 #include "config_master/core/status/context.h"
 #include "tests/unit/config_master/core/world.h"
 
@@ -237,6 +238,59 @@ START_TEST(nobody_is_told_to_start_a_node_that_is_locked_out)
 }
 END_TEST
 
+enum { DAY_S = 86400, NOW_S = 1000 * DAY_S };
+
+static enum err revoke_now(uint64_t conn, unsigned number, uint64_t ends_s)
+{
+    char serial[17];
+    struct wire_message message = {.type = WIRE_ADMIN};
+    message.u.admin = (struct wire_admin){
+        .request = 42,
+        .op = WIRE_ADMIN_CERTIFICATE_REVOKE,
+        .a = ends_s,
+        .name = slice_of_text(text_format(serial, sizeof serial, "%016u", number)),
+        .nonce = ++nonce,
+        .wall_ms = NOW_S * UINT64_C(1000)};
+    world_step(&world,
+               &(struct cm_event){.kind = CM_EVENT_RECEIVE, .conn = conn, .message = &message});
+    world_commit(&world);
+    return world_reply_err(&world);
+}
+
+START_TEST(a_full_list_drops_only_certificates_that_expired_a_day_ago)
+{
+    const uint64_t ends_s[] = {0, NOW_S - DAY_S - 1, NOW_S - DAY_S, NOW_S + DAY_S};
+    start(FEATURES_KNOWN);
+    uint64_t conn = world_connect(&world, WIRE_ROLE_CLIENT, 0, 0);
+    for (unsigned i = 0; i <= BOUND_REVOCATIONS; i++)
+        ck_assert_int_eq(revoke_now(conn, i, ends_s[i < 3 ? i : 3]), ERR_OK);
+    ck_assert_int_eq(revoke_now(conn, BOUND_REVOCATIONS + 1, 0), ERR_TOO_LARGE);
+    ck_assert(says("make a new authority"));
+    ck_assert_int_eq(ask(WIRE_ADMIN_CERTIFICATE_LIST, 0, ""), ERR_OK);
+    ck_assert_uint_eq(world.last_reply.u.admin_reply.revocations_count, BOUND_REVOCATIONS);
+    const struct cm_revocation *kept = cm_core_state(world.core)->trust.revocations;
+    ck_assert(kept[0].ends_s == ends_s[0] && kept[1].ends_s == ends_s[2]);
+}
+END_TEST
+
+START_TEST(blocked_encryption_keys_are_in_snapshots)
+{
+    struct buf *ids = buf_copy(slice_of_text("aaaaaaaabbbbbbbb"));
+    start(FEATURES_KNOWN);
+    uint64_t conn = world_connect(&world, WIRE_ROLE_CLIENT, 0, 0);
+    world_admin_payload(&world, conn, WIRE_ADMIN_KEYS_BLOCK, 2, 0, "", ++nonce, ids);
+    const struct cm_state *state = cm_core_state(world.core);
+    struct cm_state *restored = NULL;
+    struct buf *snapshot = cm_state_snapshot(state);
+    ck_assert_int_eq(
+        cm_state_restore(buf_slice(snapshot), &state->cluster, state->applied, &restored), ERR_OK);
+    ck_assert(slice_equal(blocked_keys_ids(&restored->blocked_keys), buf_slice(ids)));
+    cm_state_free(restored);
+    buf_unref(snapshot);
+    buf_unref(ids);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("cm_trust");
@@ -251,6 +305,8 @@ int main(void)
     tcase_add_test(tcase, status_has_the_serials_in_use_and_an_alarm_for_a_revoked_one);
     tcase_add_test(tcase, a_silent_node_still_uses_its_certificate);
     tcase_add_test(tcase, nobody_is_told_to_start_a_node_that_is_locked_out);
+    tcase_add_test(tcase, a_full_list_drops_only_certificates_that_expired_a_day_ago);
+    tcase_add_test(tcase, blocked_encryption_keys_are_in_snapshots);
     suite_add_tcase(suite, tcase);
     SRunner *runner = srunner_create(suite);
     srunner_run_all(runner, CK_NORMAL);

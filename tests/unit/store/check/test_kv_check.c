@@ -402,6 +402,21 @@ START_TEST(writes_flushes_and_compactions_do_not_look_like_damage)
 }
 END_TEST
 
+START_TEST(an_unreadable_identity_is_removed_before_it_fails_a_start)
+{
+    char path[PATH_MAX];
+    fill(true);
+    (void)find_file("IDENTITY", path);
+    if (add_fault(path, 0, EIO)) {
+        expect_result(1, "IDENTITY");
+        ck_assert_int_ne(access(path, F_OK), 0);
+        fault.inode = 0;
+    }
+    expect_all_after_restart();
+    finish();
+}
+END_TEST
+
 SUITE_MAIN("kv_check", a_table_that_a_recovery_has_written_is_verified,
            a_damaged_file_is_rewritten_and_the_next_start_loses_nothing,
            logs_that_have_lost_whole_records_lose_nothing, every_byte_of_a_table_is_verified,
@@ -409,4 +424,5 @@ SUITE_MAIN("kv_check", a_table_that_a_recovery_has_written_is_verified,
            a_file_that_cannot_be_verified_is_not_intact_until_it_can,
            no_family_is_compacted_while_one_of_its_tables_is_unverified,
            a_table_that_cannot_be_rewritten_is_reported_until_it_is_gone,
-           writes_flushes_and_compactions_do_not_look_like_damage)
+           writes_flushes_and_compactions_do_not_look_like_damage,
+           an_unreadable_identity_is_removed_before_it_fails_a_start)

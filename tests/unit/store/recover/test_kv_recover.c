@@ -510,6 +510,35 @@ START_TEST(what_is_no_such_store_is_refused)
 }
 END_TEST
 
+START_TEST(a_deleted_range_stays_deleted_in_a_damaged_store)
+{
+    char from[16];
+    char to[16];
+    glob_t found;
+    struct kv_store *store = open_new(true);
+    change(store, RECORDS, 0, KEYS, 1, 'a');
+    flush(store);
+    struct kv_batch *batch = kv_batch_new();
+    kv_batch_delete_range(batch, RECORDS, key_of(100, from), key_of(200, to));
+    ck_assert_int_eq(kv_store_write(store, batch, true, NULL, 0), ERR_OK);
+    kv_batch_free(batch);
+    memset(&versions[RECORDS][100], 0, 100);
+    change(store, RECORDS, 150, 151, 1, 'b');
+    flush(store);
+    kv_store_close(store);
+    find_files("MANIFEST-*", &found);
+    loses_nothing(read_damaged(found.gl_pathv[0], MISSING, 0), MISSING);
+    globfree(&found);
+    find_files("*.sst", &found);
+    for (size_t i = 0; i < found.gl_pathc; i++) { /* their footers */
+        const char *path = found.gl_pathv[i];
+        loses_nothing(read_damaged(path, FLIPPED, size_of(path) - 1), FLIPPED);
+    }
+    globfree(&found);
+    temp_directory_remove(root);
+}
+END_TEST
+
 SUITE_MAIN("kv_recover", a_damaged_manifest_loses_nothing,
            a_manifest_without_its_last_records_loses_nothing,
            files_without_a_manifest_are_ordered_by_their_records,
@@ -517,4 +546,4 @@ SUITE_MAIN("kv_recover", a_damaged_manifest_loses_nothing,
            the_records_behind_a_damaged_one_of_the_wal_are_applied,
            a_payload_of_a_lost_record_is_not_made_up,
            a_listing_that_fails_loses_only_what_cannot_be_found_by_name,
-           what_is_no_such_store_is_refused)
+           what_is_no_such_store_is_refused, a_deleted_range_stays_deleted_in_a_damaged_store)
