@@ -150,41 +150,17 @@ bool args_parse_bool(const char *text, bool *ret_value)
 
 /* ---- one option ---- */
 
-static const char *kind_expected(enum args_kind kind)
-{
-    switch (kind) {
-    case ARGS_STRING:
-        return "text";
-    case ARGS_U32:
-    case ARGS_U64:
-        return "a number";
-    case ARGS_DURATION:
-        return "a duration such as 100ms, 1s or 24h";
-    case ARGS_SIZE:
-        return "a size such as 4096, 64KiB or 64MiB";
-    case ARGS_BOOL:
-        return "true or false";
-    }
-    IMPOSSIBLE("unknown kind of option");
-}
-
-static const char *kind_value_name(enum args_kind kind)
-{
-    switch (kind) {
-    case ARGS_STRING:
-        return "TEXT";
-    case ARGS_U32:
-    case ARGS_U64:
-        return "N";
-    case ARGS_DURATION:
-        return "TIME";
-    case ARGS_SIZE:
-        return "SIZE";
-    case ARGS_BOOL:
-        return NULL;
-    }
-    IMPOSSIBLE("unknown kind of option");
-}
+static const struct {
+    const char *expected;   /* in errors */
+    const char *value_name; /* in the usage */
+} kinds[] = {
+    [ARGS_STRING] = {"text", "TEXT"},
+    [ARGS_U32] = {"a number", "N"},
+    [ARGS_U64] = {"a number", "N"},
+    [ARGS_DURATION] = {"a duration such as 100ms, 1s or 24h", "TIME"},
+    [ARGS_SIZE] = {"a size such as 4096, 64KiB or 64MiB", "SIZE"},
+    [ARGS_BOOL] = {"true or false", NULL},
+};
 
 static uint64_t option_maximum(const struct args_option *option)
 {
@@ -254,12 +230,12 @@ static bool option_set(struct args *args, const struct args_option *option, cons
     if (option->kind == ARGS_BOOL) {
         if (args_parse_bool(value, option->value))
             return true;
-        text_append(text, "\"%s\" is not %s", value, kind_expected(option->kind));
+        text_append(text, "\"%s\" is not %s", value, kinds[option->kind].expected);
         return false;
     }
     uint64_t number;
     if (!parse_number(option, value, &number)) {
-        text_append(text, "\"%s\" is not %s", value, kind_expected(option->kind));
+        text_append(text, "\"%s\" is not %s", value, kinds[option->kind].expected);
         return false;
     }
     if (number < option->minimum || number > option_maximum(option)) {
@@ -631,7 +607,7 @@ void args_print_usage(const struct args_spec *spec, struct text *text)
     for (size_t i = 0; i < spec->option_count; i++) {
         const struct args_option *option = &spec->options[i];
         const char *value_name = option->kind == ARGS_BOOL    ? NULL
-                                 : option->value_name == NULL ? kind_value_name(option->kind)
+                                 : option->value_name == NULL ? kinds[option->kind].value_name
                                                               : option->value_name;
         /* A switch is off unless the usage says otherwise. */
         bool is_off = option->kind == ARGS_BOOL && option->initial != NULL &&
