@@ -2,6 +2,7 @@
 
 #include <dirent.h>
 #include <errno.h>
+#include <limits.h>
 #include <pthread.h>
 #include <string.h>
 #include <unistd.h>
@@ -20,12 +21,9 @@ enum { FILE_BYTES_MAX = 4096, FORMAT = 1, FORMAT_PRESERVED = 2, STEP_MAX = 1000 
 
 static pthread_mutex_t writing = PTHREAD_MUTEX_INITIALIZER; /* of the file, and what it says */
 
-static char *path_of(const char *directory, const char *name)
+static const char *path_of(const char *directory, const char *name, char out[PATH_MAX])
 {
-    struct text text;
-    text_init(&text);
-    text_append(&text, "%s/%s", directory, name);
-    return text.data;
+    return text_format(out, PATH_MAX, "%s/%s", directory, name);
 }
 
 /* What a start that died before it had an identity may leave behind. */
@@ -51,10 +49,8 @@ static enum err refuse_lost(const char *directory, const char *what, char *ret_t
 
 static bool has_store(const char *directory)
 {
-    char *path = path_of(directory, "store/LOCK");
-    bool is_there = access(path, F_OK) == 0;
-    mem_free(path);
-    return is_there;
+    char path[PATH_MAX];
+    return access(path_of(directory, "store/LOCK", path), F_OK) == 0;
 }
 
 /* A directory without identity must be empty: it may be somebody's home. */
@@ -149,11 +145,10 @@ static bool fields_parse(void *context, struct slice content)
 static enum err fields_load(const char *directory, struct fields *ret_fields,
                             enum small_file_source *ret_source)
 {
-    char *path = path_of(directory, "identity");
+    char path[PATH_MAX];
     *ret_fields = (struct fields){0};
-    enum err err = small_file_load(path, FILE_BYTES_MAX, fields_parse, ret_fields, ret_source);
-    mem_free(path);
-    return err;
+    return small_file_load(path_of(directory, "identity", path), FILE_BYTES_MAX, fields_parse,
+                           ret_fields, ret_source);
 }
 
 uint32_t identity_peek_id(const char *directory)
@@ -332,10 +327,10 @@ static enum err identity_write(struct identity *identity, const uint64_t *incarn
     if (has_preserved != NULL)
         identity->has_preserved = *has_preserved;
     struct text text = text_of(identity, identity->stored_incarnation, identity->has_preserved);
-    char *path = path_of(identity->directory, "identity");
-    enum err err = small_file_store(path, slice_of_text(text_cstr(&text)), SMALL_FILE_TWICE);
+    char path[PATH_MAX];
+    enum err err = small_file_store(path_of(identity->directory, "identity", path),
+                                    slice_of_text(text_cstr(&text)), SMALL_FILE_TWICE);
     (void)pthread_mutex_unlock(&writing);
-    mem_free(path);
     text_release(&text);
     if (err != ERR_OK)
         text_format(ret_text, text_size, "cannot write %s/identity: %s", identity->directory,
@@ -376,9 +371,8 @@ enum err identity_set_preserved(struct identity *identity, bool has_preserved, c
 enum err identity_copy(const struct identity *identity, const char *folder)
 {
     struct text text = text_of(identity, identity->incarnation, true);
-    char *path = path_of(folder, "identity");
-    enum err err = file_write(path, slice_of_text(text_cstr(&text)));
-    mem_free(path);
+    char path[PATH_MAX];
+    enum err err = file_write(path_of(folder, "identity", path), slice_of_text(text_cstr(&text)));
     text_release(&text);
     return err;
 }

@@ -1,6 +1,7 @@
 #include "base/daemon/ready.h"
 
 #include <fcntl.h>
+#include <limits.h>
 #include <stdio.h>
 #include <unistd.h>
 
@@ -26,33 +27,21 @@ static enum err write_line(int fd, const char *line)
 
 static enum err write_file(const char *directory, const char *line)
 {
-    struct text path;
-    struct text temporary;
-    text_init(&path);
-    text_init(&temporary);
-    text_append(&path, "%s/ready", directory);
-    text_append(&temporary, "%s/ready.tmp", directory);
-    enum err err = ERR_IO;
-    int fd = open(text_cstr(&temporary), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644);
-    if (fd >= 0) {
-        err = write_line(fd, line);
-        if (close(fd) != 0)
-            err = ERR_IO;
-        if (err == ERR_OK && rename(text_cstr(&temporary), text_cstr(&path)) != 0)
-            err = ERR_IO;
-    }
-    text_release(&path);
-    text_release(&temporary);
-    return err;
+    char path[PATH_MAX];
+    char temporary[PATH_MAX];
+    text_format(path, sizeof path, "%s/ready", directory);
+    text_format(temporary, sizeof temporary, "%s/ready.tmp", directory);
+    int fd = open(temporary, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644);
+    if (fd < 0)
+        return ERR_IO;
+    enum err err = write_line(fd, line);
+    return close(fd) == 0 && err == ERR_OK && rename(temporary, path) == 0 ? ERR_OK : ERR_IO;
 }
 
 void ready_clear(const char *directory)
 {
-    struct text path;
-    text_init(&path);
-    text_append(&path, "%s/ready", directory);
-    (void)unlink(text_cstr(&path));
-    text_release(&path);
+    char path[PATH_MAX];
+    (void)unlink(text_format(path, sizeof path, "%s/ready", directory));
 }
 
 enum err ready_announce(const char *directory, uint32_t ready_fd, const char *line)
