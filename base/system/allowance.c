@@ -7,14 +7,10 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/generic/u64.h"
 #include "base/text.h"
 
 enum { CPUS_MAX = 8192 }; /* the most that Linux can be built for */
-
-static uint64_t lesser(uint64_t a, uint64_t b)
-{
-    return a < b ? a : b;
-}
 
 /* The first or second word of a file. UINT64_MAX: there is none, or it is "max" or -1. */
 static uint64_t number_in(const char *directory, const char *name, bool is_second)
@@ -76,7 +72,7 @@ static uint64_t cgroup_limit(const char *root, const char *controller,
             *end = '\0';
             text_format(path, sizeof path, "%s/sys/fs/cgroup/%s%s", root,
                         is_unified ? "" : controller, group);
-            limit = lesser(limit, limit_in(path, is_unified));
+            limit = u64_min(limit, limit_in(path, is_unified));
         }
     }
     (void)fclose(file);
@@ -99,12 +95,12 @@ uint32_t allowance_cpus(void)
     /* The main thread's mask: a program may have pinned the calling thread to one CPU. */
     long cpus = sched_getaffinity(getpid(), sizeof mask, mask) == 0 ? CPU_COUNT_S(sizeof mask, mask)
                                                                     : sysconf(_SC_NPROCESSORS_ONLN);
-    uint64_t allowed = lesser(cpus < 1 ? 1 : (uint64_t)cpus, allowance_cgroup_cpus(""));
+    uint64_t allowed = u64_min(cpus < 1 ? 1 : (uint64_t)cpus, allowance_cgroup_cpus(""));
     return allowed < 1 ? 1 : (uint32_t)allowed;
 }
 
 uint64_t allowance_memory_bytes(void)
 {
     uint64_t host = (uint64_t)sysconf(_SC_PHYS_PAGES) * (uint64_t)sysconf(_SC_PAGESIZE);
-    return lesser(host, allowance_cgroup_memory_bytes(""));
+    return u64_min(host, allowance_cgroup_memory_bytes(""));
 }

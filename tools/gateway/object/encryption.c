@@ -1,11 +1,10 @@
 #include "tools/gateway/object/encryption.h"
 
-#include <stdlib.h>
 #include <sys/prctl.h>
-#include <sys/random.h>
 
 #include "base/features.h"
 #include "base/sealed_wraps.h"
+#include "base/system/host.h"
 #include "tools/gateway/object/sink.h"
 #include "tools/gateway/response/respond.h"
 #include "tools/gateway/text/encode.h"
@@ -285,8 +284,7 @@ enum s3_error encryption_make_key(struct s3 *s3, struct sealed *ret_sealed,
         s3_name(s3, "Header", PREFIX);
         return S3_NotImplemented;
     }
-    if (getrandom(ret_key, SEAL_KEY_BYTES, 0) != SEAL_KEY_BYTES)
-        abort(); /* never: so few bytes are given whole once the system has begun */
+    random_fill(ret_key, SEAL_KEY_BYTES);
     seal_wrap(wrapping, ret_key, ret_sealed->wrapped);
     explicit_bzero(wrapping, sizeof wrapping);
     return S3_OK;

@@ -4,9 +4,9 @@
 #include "tools/gateway/object/sink.h"
 
 #include <stdlib.h>
-#include <sys/random.h>
 
 #include "base/buf.h"
+#include "base/system/host.h"
 #include "tools/gateway/object/conditional.h"
 #include "tools/gateway/object/request_id.h"
 #include "tools/gateway/text/encode.h"
@@ -44,8 +44,7 @@ void sink_seal(struct sink *sink, const struct sealed *sealed, const uint8_t key
 {
     struct sealing *sealing = gw_zalloc(sizeof *sealing);
     uint8_t nonce[SEAL_NONCE_BYTES];
-    if (getrandom(nonce, sizeof nonce, 0) != (ssize_t)sizeof nonce)
-        abort(); /* never: so few bytes are given whole once the system has begun */
+    random_fill(nonce, sizeof nonce);
     sealing->writer = seal_writer_new(key, nonce);
     sealing->sealed = *sealed;
     memcpy(sealing->key, key, sizeof sealing->key);

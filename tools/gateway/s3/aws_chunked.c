@@ -2,6 +2,7 @@
  * the chunk of size 0 leads to TRAILER (lines until an empty one) -> END. */
 #include "tools/gateway/s3/aws_chunked.h"
 
+#include "base/hex.h"
 #include "tools/gateway/text/encode.h"
 
 enum { HEAD, DATA, DATA_END, TRAILER, END, BAD };
@@ -73,11 +74,8 @@ static bool parse_size(const char **cursor, uint64_t *ret_size)
     size_t digits = strspn(*cursor, "0123456789abcdefABCDEF");
     if (digits == 0 || digits > 12)
         return false;
-    for (size_t i = 0; i < digits; i++) {
-        char c = (*cursor)[i];
-        unsigned digit = c <= '9' ? (unsigned)(c - '0') : (unsigned)((c | 0x20) - 'a') + 10;
-        size = size << 4 | digit;
-    }
+    for (size_t i = 0; i < digits; i++)
+        size = size << 4 | (uint64_t)hex_digit((*cursor)[i]);
     *cursor += digits;
     *ret_size = size;
     return true;

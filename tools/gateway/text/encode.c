@@ -158,19 +158,7 @@ bool gw_starts_with_ignoring_case(const char *text, const char *prefix)
 
 bool gw_parse_u64(const char *text, uint64_t *ret_value)
 {
-    uint64_t value = 0;
-    if (*text == '\0')
-        return false;
-    for (; *text != '\0'; text++) {
-        if (*text < '0' || *text > '9')
-            return false;
-        uint64_t digit = (uint64_t)(*text - '0');
-        if (value > (UINT64_MAX - digit) / 10)
-            return false;
-        value = value * 10 + digit;
-    }
-    *ret_value = value;
-    return true;
+    return args_parse_u64(text, ret_value);
 }
 
 void *gw_zalloc(size_t bytes)
