@@ -46,11 +46,7 @@ static bool is_url(const char *text)
 
 static bool take(char *field, size_t size, const char *written)
 {
-    struct slice value = quotes_strip(slice_of_text(written));
-    if (field[0] != '\0' || value.length == 0 || value.length >= size)
-        return false;
-    memcpy(field, value.data, value.length);
-    return true;
+    return field[0] == '\0' && gw_copy_into(field, size, quotes_strip(slice_of_text(written)));
 }
 
 static bool take_option(struct gw_target *target, const char *word)

@@ -107,10 +107,8 @@ struct credential {
 static bool take_word(const char **text, char *word, size_t size)
 {
     size_t length = strcspn(*text, "/");
-    if (length == 0 || length >= size || (*text)[length] != '/')
+    if ((*text)[length] != '/' || !gw_copy_into(word, size, slice_of(*text, length)))
         return false;
-    memcpy(word, *text, length);
-    word[length] = '\0';
     *text += length + 1;
     return true;
 }

@@ -30,10 +30,9 @@ static enum s3_error read_bucket(const char *encoded_arn, char ret_bucket[GW_BUC
     if (name == NULL) {
         *ret_detail = "Only buckets have tags here: the ARN must be arn:aws:s3:::BUCKET.";
         error = S3_InvalidURI;
-    } else if (strlen(name) >= GW_BUCKET_SIZE || !bucket_name_is_possible(slice_of_text(name))) {
+    } else if (!bucket_name_is_possible(slice_of_text(name)) ||
+               !gw_copy_into(ret_bucket, GW_BUCKET_SIZE, slice_of_text(name))) {
         error = S3_InvalidBucketName;
-    } else {
-        memcpy(ret_bucket, name, strlen(name) + 1);
     }
     free(arn);
     return error;

@@ -10,9 +10,8 @@ static bool take_number(const char **cursor, uint64_t *ret_value)
 {
     char digits[21] = {0};
     size_t length = strspn(*cursor, "0123456789");
-    if (length == 0 || length >= sizeof digits)
+    if (!gw_copy_into(digits, sizeof digits, slice_of(*cursor, length)))
         return false;
-    memcpy(digits, *cursor, length);
     *cursor += length;
     return gw_parse_u64(digits, ret_value);
 }

@@ -32,10 +32,8 @@ enum s3_error gw_route_take_key(struct slice raw, struct gw_route *route)
 static enum s3_error take_bucket(struct slice raw, struct gw_route *route)
 {
     char *bucket = gw_uri_decode_text(raw, false);
-    size_t length = bucket == NULL ? 0 : strlen(bucket);
-    bool is_good = length > 0 && length < sizeof route->bucket;
-    if (is_good)
-        memcpy(route->bucket, bucket, length + 1);
+    bool is_good =
+        bucket != NULL && gw_copy_into(route->bucket, sizeof route->bucket, slice_of_text(bucket));
     free(bucket);
     return is_good ? S3_OK : S3_InvalidBucketName;
 }

@@ -82,10 +82,8 @@ static bool hides_parameter(const struct gw_query *query)
 
 static enum s3_error take_key(struct slice name, struct sigv2 *sigv2)
 {
-    if (name.length == 0 || name.length >= sizeof sigv2->access_key)
-        return S3_InvalidAccessKeyId;
-    memcpy(sigv2->access_key, name.data, name.length);
-    return S3_OK;
+    bool fits = gw_copy_into(sigv2->access_key, sizeof sigv2->access_key, name);
+    return fits ? S3_OK : S3_InvalidAccessKeyId;
 }
 
 static enum s3_error parse_query(const struct gw_query *query, int64_t now, struct sigv2 *sigv2,

@@ -185,21 +185,11 @@ bool sigv4_is_presigned(const struct gw_query *query)
     return gw_query_has(query, "X-Amz-Algorithm") || gw_query_has(query, "X-Amz-Signature");
 }
 
-static bool put(char *array, size_t size, const char *value, size_t length)
-{
-    if (length == 0 || length >= size)
-        return false;
-    memcpy(array, value, length);
-    array[length] = '\0';
-    return true;
-}
-
 /* "KEY/DATE/REGION/SERVICE/aws4_request", where KEY may hold slashes. */
 static bool parse_credential(const char *text, size_t length, struct sigv4 *sigv4,
                              const char **ret_detail)
 {
-    const char *part[5];
-    size_t size[5];
+    struct slice part[5];
     const char *end = text + length;
     for (int i = 4; i >= 1; i--) {
         const char *slash = memrchr(text, '/', (size_t)(end - text));
@@ -208,27 +198,26 @@ static bool parse_credential(const char *text, size_t length, struct sigv4 *sigv
                           "<key>/YYYYMMDD/REGION/SERVICE/aws4_request";
             return false;
         }
-        part[i] = slash + 1;
-        size[i] = (size_t)(end - part[i]);
+        part[i] = slice_of(slash + 1, (size_t)(end - slash - 1));
         end = slash;
     }
-    part[0] = text;
-    size[0] = (size_t)(end - text);
+    part[0] = slice_of(text, (size_t)(end - text));
     bool is_sts = sigv4->service == SIGV4_STS;
-    if (!slice_equal(slice_of(part[3], size[3]),
-                     slice_of_text(sigv4_service_name(sigv4->service)))) {
+    if (!slice_equal(part[3], slice_of_text(sigv4_service_name(sigv4->service)))) {
         *ret_detail = is_sts ? "incorrect service; this action belongs to \"sts\""
                              : "incorrect service; this endpoint belongs to \"s3\"";
         return false;
     }
-    if (size[4] != strlen("aws4_request") || memcmp(part[4], "aws4_request", size[4]) != 0) {
+    if (!slice_equal(part[4], slice_of_text("aws4_request"))) {
         *ret_detail = "incorrect terminal; this endpoint uses \"aws4_request\"";
         return false;
     }
     *ret_detail = "the Credential is mal-formed";
-    return size[1] == 8 && put(sigv4->access_key, sizeof sigv4->access_key, part[0], size[0]) &&
-           put(sigv4->date, sizeof sigv4->date, part[1], size[1]) &&
-           ((is_sts && size[2] == 0) || put(sigv4->region, sizeof sigv4->region, part[2], size[2]));
+    return part[1].length == 8 &&
+           gw_copy_into(sigv4->access_key, sizeof sigv4->access_key, part[0]) &&
+           gw_copy_into(sigv4->date, sizeof sigv4->date, part[1]) &&
+           ((is_sts && part[2].length == 0) ||
+            gw_copy_into(sigv4->region, sizeof sigv4->region, part[2]));
 }
 
 static bool parse_authorization(const char *header, struct sigv4 *sigv4, const char **ret_detail)
@@ -247,7 +236,8 @@ static bool parse_authorization(const char *header, struct sigv4 *sigv4, const c
         } else if (gw_starts_with(cursor, "SignedHeaders=")) {
             sigv4->signed_headers = slice_of(cursor + 14, length - 14);
         } else if (gw_starts_with(cursor, "Signature=")) {
-            if (!put(sigv4->signature, sizeof sigv4->signature, cursor + 10, length - 10))
+            if (!gw_copy_into(sigv4->signature, sizeof sigv4->signature,
+                              slice_of(cursor + 10, length - 10)))
                 return false;
         } else if (length > 0) {
             return false;
@@ -297,7 +287,7 @@ static enum s3_error parse_payload(const char *value, struct sigv4 *sigv4, const
     };
     uint8_t hash[32];
     sigv4->payload = SIGV4_PAYLOAD_SHA256;
-    if (!put(sigv4->content_sha256, sizeof sigv4->content_sha256, value, strlen(value)))
+    if (!gw_copy_into(sigv4->content_sha256, sizeof sigv4->content_sha256, slice_of_text(value)))
         return S3_InvalidArgument;
     if (gw_hex_decode(value, hash, sizeof hash))
         return S3_OK;
@@ -339,7 +329,7 @@ static enum s3_error parse_header_form(const struct gw_request *request, const c
             *ret_detail = "the date in the credential scope is not that of x-amz-date";
             return S3_AuthorizationHeaderMalformed;
         }
-        (void)put(sigv4->timestamp, sizeof sigv4->timestamp, amz_date, strlen(amz_date));
+        (void)gw_copy_into(sigv4->timestamp, sizeof sigv4->timestamp, slice_of_text(amz_date));
     } else {
         const char *date = gw_header(request, "date");
         *ret_detail = "AWS authentication requires a valid Date or x-amz-date header";
@@ -382,8 +372,8 @@ static enum s3_error parse_query_form(const struct gw_request *request,
     }
     sigv4->expires = (int64_t)seconds;
     if (!parse_credential(credential, strlen(credential), sigv4, ret_detail) ||
-        !put(sigv4->timestamp, sizeof sigv4->timestamp, date, strlen(date)) ||
-        !put(sigv4->signature, sizeof sigv4->signature, signature, strlen(signature)))
+        !gw_copy_into(sigv4->timestamp, sizeof sigv4->timestamp, slice_of_text(date)) ||
+        !gw_copy_into(sigv4->signature, sizeof sigv4->signature, slice_of_text(signature)))
         return S3_AuthorizationQueryParametersError;
     sigv4->signed_headers = slice_of_text(names);
     if (body_hash != NULL)

@@ -6,19 +6,11 @@
 
 enum { TEXT_SIZE = 48 };
 
-static bool copy(struct slice text, char out[TEXT_SIZE])
-{
-    if (text.length == 0 || text.length >= TEXT_SIZE)
-        return false;
-    memcpy(out, text.data, text.length);
-    out[text.length] = '\0';
-    return true;
-}
-
 bool gw_address_parse(struct slice text, struct gw_address *ret_address)
 {
     char terminated[TEXT_SIZE];
-    ASN1_OCTET_STRING *parsed = copy(text, terminated) ? a2i_IPADDRESS(terminated) : NULL;
+    ASN1_OCTET_STRING *parsed =
+        gw_copy_into(terminated, TEXT_SIZE, text) ? a2i_IPADDRESS(terminated) : NULL;
     if (parsed == NULL)
         return false;
     *ret_address = (struct gw_address){.length = (size_t)ASN1_STRING_length(parsed)};
@@ -46,8 +38,9 @@ bool gw_address_range_parse(struct slice text, struct gw_address_range *ret_rang
     if (!gw_address_parse(slice_of(text.data, length), &base))
         return false;
     uint64_t bits = 8 * base.length;
-    if (slash != NULL && (!copy(slice_of(slash + 1, text.length - length - 1), digits) ||
-                          !gw_parse_u64(digits, &bits) || bits > 8 * base.length))
+    if (slash != NULL &&
+        (!gw_copy_into(digits, TEXT_SIZE, slice_of(slash + 1, text.length - length - 1)) ||
+         !gw_parse_u64(digits, &bits) || bits > 8 * base.length))
         return false;
     *ret_range = (struct gw_address_range){.base = base, .bits = (unsigned)bits};
     return true;

@@ -180,6 +180,15 @@ char *gw_copy(const char *text)
     return gw_copy_bytes(text, strlen(text));
 }
 
+bool gw_copy_into(char *array, size_t size, struct slice text)
+{
+    if (text.length == 0 || text.length >= size)
+        return false;
+    memcpy(array, text.data, text.length);
+    array[text.length] = '\0';
+    return true;
+}
+
 char *gw_uri_decode_text(struct slice raw, bool plus_is_space)
 {
     struct text text = {0};

@@ -43,5 +43,7 @@ bool gw_parse_u64(const char *text, uint64_t *ret_value);
 char *gw_copy(const char *text);
 char *gw_copy_bytes(const void *bytes, size_t length);
 void *gw_zalloc(size_t bytes);
+/* Copies the text and a NUL. False, and nothing is written: the text is empty, or does not fit. */
+bool gw_copy_into(char *array, size_t size, struct slice text);
 
 #endif
