@@ -109,27 +109,10 @@ const char *gw_route_sub_resource(size_t index)
 /* Parameters that name nothing, also when they have no value. */
 static bool is_modifier(const char *name)
 {
-    static const char *const names[] = {
-        "continuation-token",
-        "delimiter",
-        "encoding-type",
-        "fetch-owner",
-        "list-type",
-        "marker",
-        "max-keys",
-        "prefix",
-        "start-after",
-        "partNumber",
-        "versionId",
-        "Signature",
-        "Expires",
-        "AWSAccessKeyId",
-    };
-    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
-        if (strcmp(name, names[i]) == 0)
-            return true;
-    }
-    return gw_starts_with_ignoring_case(name, "x-");
+    return gw_is_one_of(name, "continuation-token|delimiter|encoding-type|fetch-owner|list-type|"
+                              "marker|max-keys|prefix|start-after|partNumber|versionId|"
+                              "Signature|Expires|AWSAccessKeyId") ||
+           gw_starts_with_ignoring_case(name, "x-");
 }
 
 /* S3 gets new sub-resources every year: a name without a value is taken for one. The request would
@@ -158,16 +141,21 @@ static const char *sub_resource_of(const struct gw_request *request, const struc
     return find_unknown(request, query, has_key);
 }
 
-/* The operations of a sub-resource, by method. A list of them ends with a NULL name. */
+/* The operations of a sub-resource, by method. A list of them begins with those of the bucket or
+ * the object itself, and ends with a NULL name. */
 struct sub_operations {
     const char *name;
     enum gw_operation get;
     enum gw_operation put;
     enum gw_operation delete;
     enum gw_operation post;
+    enum gw_operation head;
 };
 
 static const struct sub_operations of_buckets[] = {
+    {"", .get = GW_OPERATION_LIST_V1, .put = GW_OPERATION_CREATE_BUCKET,
+     .delete = GW_OPERATION_DELETE_BUCKET, .post = GW_OPERATION_POST_OBJECT,
+     .head = GW_OPERATION_HEAD_BUCKET},
     {"acl", .get = GW_OPERATION_BUCKET_STUB, .put = GW_OPERATION_PUT_ACL},
     {"delete", .post = GW_OPERATION_DELETE_OBJECTS},
     {"location", .get = GW_OPERATION_GET_LOCATION},
@@ -206,6 +194,8 @@ static const struct sub_operations of_buckets[] = {
 };
 
 static const struct sub_operations of_objects[] = {
+    {"", .get = GW_OPERATION_GET_OBJECT, .put = GW_OPERATION_PUT_OBJECT,
+     .delete = GW_OPERATION_DELETE_OBJECT, .head = GW_OPERATION_HEAD_OBJECT},
     {"acl", .get = GW_OPERATION_OBJECT_STUB, .put = GW_OPERATION_PUT_ACL},
     {"attributes", .get = GW_OPERATION_GET_ATTRIBUTES},
     {"tagging", .get = GW_OPERATION_GET_TAGGING, .put = GW_OPERATION_PUT_TAGGING,
@@ -220,51 +210,38 @@ static const struct sub_operations of_objects[] = {
 };
 _Static_assert(GW_OPERATION_NONE == 0, "what the tables leave out");
 
-static enum gw_operation sub_operation(const struct gw_request *request,
-                                       const struct sub_operations *row, const char *sub)
+static const struct sub_operations *row_of(const struct gw_route *route)
 {
-    while (row->name != NULL && strcmp(row->name, sub) != 0)
+    const struct sub_operations *row = route->key_length > 0 ? of_objects : of_buckets;
+    if (route->sub_resource == NULL)
+        return row;
+    row++; /* a parameter may have an empty name too */
+    while (row->name != NULL && strcmp(row->name, route->sub_resource) != 0)
         row++;
-    if (strcmp(request->method, "GET") == 0)
-        return row->get;
+    return row;
+}
+
+/* The method is GET, HEAD, POST, DELETE or PUT. */
+static enum gw_operation operation_of(const struct gw_request *request,
+                                      const struct gw_query *query,
+                                      const struct sub_operations *row)
+{
+    if (strcmp(request->method, "GET") == 0) {
+        const char *type =
+            row->get == GW_OPERATION_LIST_V1 ? gw_query_get(query, "list-type") : NULL;
+        return type != NULL && strcmp(type, "2") == 0 ? GW_OPERATION_LIST_V2 : row->get;
+    }
+    if (strcmp(request->method, "HEAD") == 0)
+        return row->head;
     if (strcmp(request->method, "POST") == 0)
         return row->post;
     if (strcmp(request->method, "DELETE") == 0)
         return row->delete;
-    if (strcmp(request->method, "PUT") != 0)
-        return GW_OPERATION_NONE;
-    bool is_copy =
-        row->put == GW_OPERATION_UPLOAD_PART && gw_header(request, "x-amz-copy-source") != NULL;
-    return is_copy ? GW_OPERATION_UPLOAD_PART_COPY : row->put;
-}
-
-static enum gw_operation plain_operation(const struct gw_request *request,
-                                         const struct gw_query *query, const struct gw_route *route)
-{
-    const char *method = request->method;
-    if (route->key_length > 0) {
-        if (strcmp(method, "GET") == 0)
-            return GW_OPERATION_GET_OBJECT;
-        if (strcmp(method, "HEAD") == 0)
-            return GW_OPERATION_HEAD_OBJECT;
-        if (strcmp(method, "DELETE") == 0)
-            return GW_OPERATION_DELETE_OBJECT;
-        if (strcmp(method, "PUT") == 0)
-            return gw_header(request, "x-amz-copy-source") != NULL ? GW_OPERATION_COPY_OBJECT
-                                                                   : GW_OPERATION_PUT_OBJECT;
-        return GW_OPERATION_NONE;
-    }
-    if (strcmp(method, "GET") == 0) {
-        const char *type = gw_query_get(query, "list-type");
-        return type != NULL && strcmp(type, "2") == 0 ? GW_OPERATION_LIST_V2 : GW_OPERATION_LIST_V1;
-    }
-    if (strcmp(method, "HEAD") == 0)
-        return GW_OPERATION_HEAD_BUCKET;
-    if (strcmp(method, "PUT") == 0)
-        return GW_OPERATION_CREATE_BUCKET;
-    if (strcmp(method, "POST") == 0)
-        return GW_OPERATION_POST_OBJECT;
-    return strcmp(method, "DELETE") == 0 ? GW_OPERATION_DELETE_BUCKET : GW_OPERATION_NONE;
+    if (gw_header(request, "x-amz-copy-source") == NULL)
+        return row->put;
+    if (row->put == GW_OPERATION_PUT_OBJECT)
+        return GW_OPERATION_COPY_OBJECT;
+    return row->put == GW_OPERATION_UPLOAD_PART ? GW_OPERATION_UPLOAD_PART_COPY : row->put;
 }
 
 /* What a browser asks before it sends anything that a page could not send without CORS. */
@@ -332,13 +309,8 @@ enum s3_error gw_route(const struct gw_request *request, const struct gw_query *
         return route_service(request, query, ret_route);
     if (!bucket_name_is_possible(slice_of_text(ret_route->bucket)))
         return S3_InvalidBucketName;
-    const char *sub = sub_resource_of(request, query, ret_route->key_length > 0);
-    ret_route->sub_resource = sub;
-    if (sub == NULL)
-        ret_route->operation = plain_operation(request, query, ret_route);
-    else
-        ret_route->operation =
-            sub_operation(request, ret_route->key_length > 0 ? of_objects : of_buckets, sub);
+    ret_route->sub_resource = sub_resource_of(request, query, ret_route->key_length > 0);
+    ret_route->operation = operation_of(request, query, row_of(ret_route));
     const char *version = gw_query_get(query, "versionId");
     ret_route->has_version = version != NULL && *version != '\0' &&
                              gw_operation_has(ret_route->operation, GW_HAS_VERSIONS);
