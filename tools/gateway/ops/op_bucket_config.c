@@ -75,7 +75,10 @@ static const struct kind *kind_of(const struct s3 *s3)
         {"accelerate", GW_SECTIONS, .root = "AccelerateConfiguration"},
         {"requestPayment", GW_SECTIONS, .root = "RequestPaymentConfiguration",
          .content = "<Payer>BucketOwner</Payer>"},
-        /* These two are put by op_notification.c and op_website.c. */
+        /* These are put by op_NAME.c, and the encryption by op_bucket_encryption.c. */
+        {"encryption", GW_SECTION_ENCRYPTION,
+         .missing = S3_ServerSideEncryptionConfigurationNotFoundError},
+        {"versioning", GW_SECTION_VERSIONING, .root = "VersioningConfiguration"},
         {"notification", GW_SECTION_NOTIFICATION, .root = "NotificationConfiguration"},
         {"website", GW_SECTION_WEBSITE, .missing = S3_NoSuchWebsiteConfiguration},
         {NULL, GW_SECTIONS, .missing = S3_NotImplemented},
@@ -154,7 +157,7 @@ struct gw_bucket_config *s3_require_config(struct s3 *s3)
     return config;
 }
 
-void s3_respond_stored(struct s3 *s3, struct slice stored)
+static void respond_stored(struct s3 *s3, struct slice stored)
 {
     struct text document = {0};
     text_append_bytes(&document, stored);
@@ -168,31 +171,30 @@ void op_get_bucket_section(struct s3 *s3)
     if (config == NULL)
         return;
     struct slice bytes =
-        gw_bucket_config_section(config, gw_bucket_config_place(config, kind->section));
+        kind->section == GW_SECTION_ENCRYPTION
+            ? gw_bucket_config_encryption(config)
+            : gw_bucket_config_section(config, gw_bucket_config_place(config, kind->section));
     if (bytes.data != NULL && kind->section == GW_SECTION_LIFECYCLE)
         add_transitions(s3, config);
     if (bytes.data == NULL)
         respond_missing(s3, kind);
     else
-        s3_respond_stored(s3,
-                          kind->section == GW_SECTION_PUBLIC_BLOCK ? without_suffix(bytes) : bytes);
+        respond_stored(s3,
+                       kind->section == GW_SECTION_PUBLIC_BLOCK ? without_suffix(bytes) : bytes);
     gw_bucket_config_drop(config);
 }
 
-static void update(struct s3 *s3, const struct text *document, unsigned answer)
+void s3_update_section(struct s3 *s3, struct slice document, unsigned answer)
 {
     enum gw_section section = kind_of(s3)->section;
     enum catena_status status = gw_bucket_config_update(s3->gateway, s3->route.bucket, section,
-                                                        document == NULL ? NULL : document->data,
-                                                        document == NULL ? 0 : document->length);
+                                                        document.data, document.length);
     if (status != CATENA_OK) {
         s3_fail_configuration(s3, status);
         return;
     }
     if (section == GW_SECTION_LIFECYCLE)
-        gw_lifecycle_worker_note(s3->gateway->lifecycle, s3->route.bucket,
-                                 document == NULL ? slice_of(NULL, 0)
-                                                  : slice_of(document->data, document->length));
+        gw_lifecycle_worker_note(s3->gateway->lifecycle, s3->route.bucket, document);
     s3_respond_empty(s3, answer);
 }
 
@@ -240,7 +242,8 @@ void op_put_bucket_section(struct s3 *s3)
     if (error != S3_OK)
         s3_fail(s3, error, detail);
     else if (section != GW_SECTIONS)
-        update(s3, &kept, section == GW_SECTION_TAGS ? 204 : 200);
+        s3_update_section(s3, slice_of(kept.data, kept.length),
+                          section == GW_SECTION_TAGS ? 204 : 200);
     else if (s3_require_subject(s3))
         s3_respond_empty(s3, 200);
     text_release(&kept);
@@ -249,7 +252,7 @@ void op_put_bucket_section(struct s3 *s3)
 void op_delete_bucket_section(struct s3 *s3)
 {
     if (kind_of(s3)->section != GW_SECTIONS)
-        update(s3, NULL, 204);
+        s3_update_section(s3, slice_of(NULL, 0), 204);
     else if (s3_require_subject(s3))
         s3_respond_empty(s3, 204);
 }

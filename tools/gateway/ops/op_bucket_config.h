@@ -7,7 +7,7 @@
 /* The configuration of the request's bucket as of now, which the caller drops. NULL: the request is
  * answered. */
 struct gw_bucket_config *s3_require_config(struct s3 *s3);
-/* Answers with a document as it is stored. */
-void s3_respond_stored(struct s3 *s3, struct slice stored);
+/* Sets the section of the request's sub-resource, or removes it (data NULL), and answers. */
+void s3_update_section(struct s3 *s3, struct slice document, unsigned answer);
 
 #endif

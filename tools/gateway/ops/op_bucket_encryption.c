@@ -1,24 +1,10 @@
-/* GET, PUT and DELETE ?encryption of a bucket. */
+/* PUT and DELETE ?encryption of a bucket. op_bucket_config.c answers GET. */
 #include "base/features.h"
 #include "tools/gateway/auth/buckets.h"
 #include "tools/gateway/object/encryption.h"
-#include "tools/gateway/ops/op_bucket_config.h"
 #include "tools/gateway/response/respond.h"
 #include "tools/gateway/s3/encryption_rule.h"
 #include "tools/gateway/state/op.h"
-
-void op_get_encryption(struct s3 *s3)
-{
-    struct gw_bucket_config *config = s3_require_config(s3);
-    if (config == NULL)
-        return;
-    struct slice stored = gw_bucket_config_encryption(config);
-    if (stored.data == NULL)
-        s3_fail(s3, S3_ServerSideEncryptionConfigurationNotFoundError, NULL);
-    else
-        s3_respond_stored(s3, stored);
-    gw_bucket_config_drop(config);
-}
 
 /* Sets one of the two sections and removes the other, in one step. */
 static void store(struct s3 *s3, bool has_default, struct slice document, unsigned answer)

@@ -2,7 +2,6 @@
  * they are suspended where there never were any means nothing: it is kept as a document, for GET.
  */
 #include "tools/gateway/auth/buckets.h"
-#include "tools/gateway/ops/op_bucket_config.h"
 #include "tools/gateway/response/respond.h"
 #include "tools/gateway/s3/settings.h"
 #include "tools/gateway/s3/xml.h"
@@ -18,20 +17,6 @@ static void respond_status(struct s3 *s3, const char *status)
     s3_respond_xml(s3, &out);
 }
 
-/* Of a bucket that never had versions. */
-static void respond_document(struct s3 *s3)
-{
-    struct gw_bucket_config *config = s3_require_config(s3);
-    if (config == NULL)
-        return;
-    struct slice stored = gw_bucket_config_section(config, GW_SECTION_VERSIONING);
-    if (stored.data == NULL)
-        respond_status(s3, NULL);
-    else
-        s3_respond_stored(s3, stored);
-    gw_bucket_config_drop(config);
-}
-
 void op_get_versioning(struct s3 *s3)
 {
     enum catena_versioning versioning = CATENA_VERSIONING_OFF;
@@ -40,7 +25,7 @@ void op_get_versioning(struct s3 *s3)
     if (status != CATENA_OK)
         s3_fail_status(s3, status);
     else if (versioning == CATENA_VERSIONING_OFF)
-        respond_document(s3);
+        op_get_bucket_section(s3);
     else
         respond_status(s3, versioning == CATENA_VERSIONING_ON ? "Enabled" : "Suspended");
 }

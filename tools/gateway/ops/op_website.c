@@ -2,6 +2,7 @@
  */
 #include "base/features.h"
 #include "tools/gateway/auth/buckets.h"
+#include "tools/gateway/ops/op_bucket_config.h"
 #include "tools/gateway/response/respond.h"
 #include "tools/gateway/s3/website.h"
 #include "tools/gateway/state/op.h"
@@ -10,13 +11,8 @@ static void store(struct s3 *s3, const struct gw_website *website)
 {
     struct text document = {0};
     gw_website_to_xml(website, &document);
-    enum catena_status status = gw_bucket_config_update(
-        s3->gateway, s3->route.bucket, GW_SECTION_WEBSITE, document.data, document.length);
+    s3_update_section(s3, slice_of(document.data, document.length), 200);
     text_release(&document);
-    if (status != CATENA_OK)
-        s3_fail_configuration(s3, status);
-    else
-        s3_respond_empty(s3, 200);
 }
 
 void op_put_website(struct s3 *s3)

@@ -81,7 +81,7 @@ enum gw_trait {
     X(PUT_LEGAL_HOLD,         "PutObjectLegalHold",              WRITE, op_put_legal_hold, GW_HAS_VERSIONS)                                 \
     X(GET_NOTIFICATION,       "GetBucketNotification",           READ,  op_get_bucket_section, 0)                                           \
     X(PUT_NOTIFICATION,       "PutBucketNotification",           OWNER, op_put_notification, 0)                                             \
-    X(GET_ENCRYPTION,         "GetBucketEncryption",             READ,  op_get_encryption, 0)                                               \
+    X(GET_ENCRYPTION,         "GetBucketEncryption",             READ,  op_get_bucket_section, 0)                                           \
     X(PUT_ENCRYPTION,         "PutBucketEncryption",             OWNER, op_put_encryption, 0)                                               \
     X(DELETE_ENCRYPTION,      "DeleteBucketEncryption",          OWNER, op_delete_encryption, 0)                                            \
     X(GET_WEBSITE,            "GetBucketWebsite",                READ,  op_get_bucket_section, 0)                                           \

@@ -27,7 +27,6 @@ void op_post_object(struct s3 *s3);
 void op_get_bucket_section(struct s3 *s3);
 void op_put_bucket_section(struct s3 *s3);
 void op_delete_bucket_section(struct s3 *s3);
-void op_get_encryption(struct s3 *s3);
 void op_put_encryption(struct s3 *s3);
 void op_delete_encryption(struct s3 *s3);
 void op_put_website(struct s3 *s3);
