@@ -68,18 +68,23 @@ bool s3_require_subject(struct s3 *s3)
     return status == CATENA_OK;
 }
 
-bool s3_require_level(struct s3 *s3, uint32_t level, const char *what)
+enum catena_status gateway_has_level(struct gateway *gateway, uint32_t level, bool *ret_has)
 {
     struct catena_cluster *cluster = NULL;
-    enum catena_status status = catena_cluster_get(s3->gateway->client, &cluster);
-    if (status != CATENA_OK) {
-        s3_fail_status(s3, status);
-        return false;
-    }
-    bool is_ready = cluster->features >= level;
+    enum catena_status status = catena_cluster_get(gateway->client, &cluster);
+    *ret_has = status == CATENA_OK && cluster->features >= level;
     catena_cluster_free(cluster);
+    return status;
+}
+
+bool s3_require_level(struct s3 *s3, uint32_t level, const char *what)
+{
+    bool is_ready = false;
     char detail[160];
-    if (!is_ready)
+    enum catena_status status = gateway_has_level(s3->gateway, level, &is_ready);
+    if (status != CATENA_OK)
+        s3_fail_status(s3, status);
+    else if (!is_ready)
         s3_fail(
             s3, S3_NotImplemented,
             text_format(detail, sizeof detail,

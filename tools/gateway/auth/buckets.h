@@ -12,6 +12,8 @@ enum catena_status gateway_expand_digest(struct gateway *gateway, struct gw_snap
 /* True if bucket and, for an object's sub-resource, object are there; otherwise the request is
  * answered. */
 bool s3_require_subject(struct s3 *s3);
+/* Asks the masters. *ret_has is false unless the status is CATENA_OK. */
+enum catena_status gateway_has_level(struct gateway *gateway, uint32_t level, bool *ret_has);
 /* True if the cluster has this feature level; otherwise the request is answered. what: the subject
  * of the refusal, such as "A website". Workers only. */
 bool s3_require_level(struct s3 *s3, uint32_t level, const char *what);

@@ -5,6 +5,7 @@
 #include "base/features.h"
 #include "base/sealed_wraps.h"
 #include "base/system/host.h"
+#include "tools/gateway/auth/buckets.h"
 #include "tools/gateway/object/sink.h"
 #include "tools/gateway/response/respond.h"
 #include "tools/gateway/text/encode.h"
@@ -236,14 +237,12 @@ static enum s3_error ask_default(struct s3 *s3)
  * them (base/features.h). */
 static enum s3_error check_cluster(struct gateway *gateway, const char **ret_detail)
 {
-    struct catena_cluster *cluster = NULL;
+    bool is_ready = false;
     if (atomic_load(&gateway->may_seal))
         return S3_OK;
-    enum catena_status status = catena_cluster_get(gateway->client, &cluster);
+    enum catena_status status = gateway_has_level(gateway, FEATURES_SEALED, &is_ready);
     if (status != CATENA_OK)
         return s3_error_of_status(status);
-    bool is_ready = cluster->features >= FEATURES_SEALED;
-    catena_cluster_free(cluster);
     atomic_store(&gateway->may_seal, is_ready);
     *ret_detail = "Encryption begins when the cluster has feature level 3: catena status says what "
                   "it waits for.";

@@ -1,5 +1,6 @@
 /* PutBucketNotificationConfiguration. GET answers the section that it writes. */
 #include "base/features.h"
+#include "tools/gateway/auth/buckets.h"
 #include "tools/gateway/notify/notifier.h"
 #include "tools/gateway/notify/subscriptions.h"
 #include "tools/gateway/response/respond.h"
@@ -39,26 +40,16 @@ static void set_rules(struct s3 *s3, const struct gw_notification *rules)
     s3_respond_empty(s3, 200);
 }
 
-static enum catena_status find_dialect(struct catena_client *client, enum gw_dialect *ret_dialect)
-{
-    struct catena_cluster *cluster = NULL;
-    enum catena_status status = catena_cluster_get(client, &cluster);
-    if (status != CATENA_OK)
-        return status;
-    *ret_dialect =
-        cluster->features >= FEATURES_CHANGE_DETAILS ? GW_DIALECT_AWS : GW_DIALECT_LEGACY;
-    catena_cluster_free(cluster);
-    return CATENA_OK;
-}
-
 void op_put_notification(struct s3 *s3)
 {
-    enum gw_dialect dialect = GW_DIALECT_LEGACY;
-    enum catena_status status = find_dialect(s3->gateway->client, &dialect);
+    bool has_details = false;
+    enum catena_status status =
+        gateway_has_level(s3->gateway, FEATURES_CHANGE_DETAILS, &has_details);
     if (status != CATENA_OK) {
         s3_fail_configuration(s3, status);
         return;
     }
+    enum gw_dialect dialect = has_details ? GW_DIALECT_AWS : GW_DIALECT_LEGACY;
     struct gw_notification rules;
     struct text problem;
     text_init(&problem);

@@ -162,15 +162,11 @@ static void update(struct s3 *s3, struct slice document, const struct gw_policy 
 /* A gateway of the release before would deny every request to the bucket. */
 static enum s3_error check_level(struct s3 *s3, const char **ret_detail)
 {
-    struct catena_cluster *cluster = NULL;
-    enum catena_status status = catena_cluster_get(s3->gateway->client, &cluster);
+    bool is_ready = false;
+    enum catena_status status = gateway_has_level(s3->gateway, FEATURES_POLICY_LANGUAGE, &is_ready);
     *ret_detail = NULL;
-    if (status != CATENA_OK)
+    if (status != CATENA_OK || is_ready)
         return s3_error_of_status(status);
-    bool is_ready = cluster->features >= FEATURES_POLICY_LANGUAGE;
-    catena_cluster_free(cluster);
-    if (is_ready)
-        return S3_OK;
     *ret_detail = "The policy uses elements, variables or conditions that need feature level 6: "
                   "catena status says what the cluster waits for.";
     return S3_NotImplemented;
