@@ -176,18 +176,6 @@ bool copy_source_open(struct s3 *s3, struct copy_source *source)
     return error == S3_OK;
 }
 
-static enum catena_status read_some(struct copy_source *source, const uint8_t **ret_bytes,
-                                    size_t *ret_length)
-{
-    const void *bytes = NULL;
-    if (source->opened != NULL)
-        return opened_next(source->opened, source->stream, ret_bytes, ret_length);
-    enum catena_status status =
-        catena_get_stream_next(source->stream, HTTP_BUFFER_BYTES, &bytes, ret_length);
-    *ret_bytes = bytes;
-    return status;
-}
-
 enum copied copy_source_read(struct s3 *s3, struct copy_source *source, uint64_t until_us)
 {
     const uint8_t *bytes = NULL;
@@ -195,7 +183,7 @@ enum copied copy_source_read(struct s3 *s3, struct copy_source *source, uint64_t
     size_t length = 1;
     while (status == CATENA_OK && length > 0 && clock_monotonic_us() < until_us) {
         length = 0;
-        status = read_some(source, &bytes, &length);
+        status = opened_next(source->opened, source->stream, &bytes, &length);
         if (status == CATENA_OK && length > 0)
             status = sink_write(s3, slice_of(bytes, length));
     }

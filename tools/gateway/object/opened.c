@@ -119,6 +119,13 @@ enum s3_error opened_new(struct s3 *s3, const struct gw_route *route,
 enum catena_status opened_next(struct opened *opened, struct catena_get_stream *stream,
                                const uint8_t **ret_bytes, size_t *ret_length)
 {
+    if (opened == NULL) {
+        const void *bytes = NULL;
+        enum catena_status status =
+            catena_get_stream_next(stream, HTTP_BUFFER_BYTES, &bytes, ret_length);
+        *ret_bytes = bytes;
+        return status;
+    }
     struct slice *plain = &opened->plain;
     *ret_length = 0;
     if (opened->again > 0) {

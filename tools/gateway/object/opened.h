@@ -15,7 +15,7 @@ enum s3_error opened_new(struct s3 *s3, const struct gw_route *route,
                          struct seal_range wanted, struct opened **ret_opened,
                          struct seal_range *ret_stored, const char **ret_detail);
 /* As catena_get_stream_next, on a stream of what is to be read. CATENA_CORRUPT: this is not what
- * was stored. */
+ * was stored. `opened` is NULL for a value that is not encrypted. */
 enum catena_status opened_next(struct opened *opened, struct catena_get_stream *stream,
                                const uint8_t **ret_bytes, size_t *ret_length);
 /* All at once: out has room for what is wanted. */

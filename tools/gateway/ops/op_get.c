@@ -411,17 +411,13 @@ static bool open_download(struct s3 *s3, struct wanted *wanted, struct catena_in
 /* The next bytes of the wanted part. */
 static enum catena_status read_next(struct s3 *s3, const uint8_t **ret_bytes, size_t *ret_length)
 {
-    const void *bytes = NULL;
-    const uint8_t *plain = NULL;
-    enum catena_status status =
-        s3->opened != NULL
-            ? opened_next(s3->opened, s3->download, &plain, ret_length)
-            : catena_get_stream_next(s3->download, HTTP_BUFFER_BYTES, &bytes, ret_length);
+    const uint8_t *bytes = NULL;
+    enum catena_status status = opened_next(s3->opened, s3->download, &bytes, ret_length);
     if (status == CATENA_OK && (*ret_length == 0 || *ret_length > s3->download_rest))
         status = CATENA_INTERNAL; /* not as long as its own size */
     if (status != CATENA_OK)
         return status;
-    *ret_bytes = s3->opened != NULL ? plain : bytes;
+    *ret_bytes = bytes;
     s3->download_rest -= *ret_length;
     return CATENA_OK;
 }
