@@ -315,13 +315,12 @@ static void delete_all(struct s3 *s3, const struct gw_delete *request)
 
 void op_delete_objects(struct s3 *s3)
 {
-    struct gw_delete request;
+    struct gw_delete request = {0};
     if (s3->document.length == 0)
         s3_fail(s3, S3_MissingRequestBodyError, NULL);
     else if (!gw_xml_read_delete(slice_of(s3->document.data, s3->document.length), &request))
         s3_fail(s3, S3_MalformedXML, NULL);
     else
         delete_all(s3, &request);
-    if (s3->document.length > 0)
-        gw_delete_release(&request);
+    gw_delete_release(&request);
 }

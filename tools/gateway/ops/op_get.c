@@ -45,8 +45,6 @@ static enum s3_error read_wanted(struct s3 *s3, struct wanted *wanted)
         return S3_OK;
     }
     wanted->has_range = header != NULL && gw_range_parse(header, &wanted->range);
-    if (!wanted->has_range)
-        wanted->range = (struct gw_range){.length = UINT64_MAX};
     return S3_OK;
 }
 

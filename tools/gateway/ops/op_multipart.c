@@ -258,13 +258,11 @@ static enum s3_error check_said(struct completion *completion, uint64_t size)
 static enum s3_error assemble(struct completion *completion, enum catena_status *ret_status)
 {
     struct gw_assembly assembly = {0};
-    char etag[GW_UPLOAD_ETAG_SIZE];
     enum s3_error error = collect(completion, &assembly, ret_status);
     if (error == S3_OK) {
         struct gw_meta *meta = &completion->meta;
         meta->asks_public = false;
-        gw_assembly_end(&assembly, etag, meta->checksum);
-        (void)text_format(meta->etag, sizeof meta->etag, "%s", etag);
+        gw_assembly_end(&assembly, meta->etag, meta->checksum);
         error = check_said(completion, assembly.size);
         if (meta->checksum[0] == '\0') { /* a part came without: so does the object */
             meta->checksum_kind = GW_CHECKSUM_NONE;
@@ -364,7 +362,6 @@ static bool respond_if_repeated(struct completion *completion)
     struct gw_meta *meta = &completion->meta;
     struct catena_info info = {0};
     enum catena_status status = CATENA_OK;
-    char etag[GW_UPLOAD_ETAG_SIZE];
     if ((conditions.token_high | conditions.token_low) == 0)
         return false;
     gw_meta_release(meta);
@@ -376,9 +373,8 @@ static bool respond_if_repeated(struct completion *completion)
         gw_assembly_add(&assembly, &part, 0);
         completion->choices[i] = (struct catena_part_choice){.number = choice->number};
     }
-    gw_assembly_end(&assembly, etag, meta->checksum);
+    gw_assembly_end(&assembly, meta->etag, meta->checksum);
     gw_assembly_release(&assembly);
-    (void)text_format(meta->etag, sizeof meta->etag, "%s", etag);
     if (publish(completion, &info, &status) != S3_OK)
         return false;
     respond_completed(s3, meta, &info);

@@ -99,8 +99,6 @@ bool op_put_resume(struct s3 *s3)
     }
     (void)text_format(meta.etag, sizeof meta.etag, "%s", s3->sink.md5_hex);
     (void)text_format(meta.checksum, sizeof meta.checksum, "%s", s3->body.checksum);
-    const char *detail = NULL;
-    (void)gw_meta_take_tags(s3->request, &meta, &detail); /* they were good before */
     sink_tell_sealed(&s3->sink, &meta);
     op_put_respond(s3, &meta, &s3->early.info);
     gw_meta_release(&meta);
