@@ -204,14 +204,6 @@ static void take_size(struct gw_xml_reading *xml, bool *has, uint64_t *size)
     *has = true;
 }
 
-static void take_tag_text(struct gw_xml_reading *xml, char **text)
-{
-    if (*text != NULL)
-        gw_xml_stop(xml);
-    else
-        *text = gw_copy(xml->text);
-}
-
 /* Inside Filter, or Filter and And. */
 static bool take_filter(struct gw_xml_reading *xml, struct gw_lifecycle_rule *rule,
                         const char *name)
@@ -222,9 +214,9 @@ static bool take_filter(struct gw_xml_reading *xml, struct gw_lifecycle_rule *ru
     else if (strcmp(name, "Tag") == 0)
         take_tag(xml, rule);
     else if (strcmp(name, "Tag/Key") == 0)
-        take_tag_text(xml, &reading->tag_key);
+        gw_xml_take_text(xml, &reading->tag_key);
     else if (strcmp(name, "Tag/Value") == 0)
-        take_tag_text(xml, &reading->tag_value);
+        gw_xml_take_text(xml, &reading->tag_value);
     else if (strcmp(name, "ObjectSizeGreaterThan") == 0)
         take_size(xml, &rule->has_size_over, &rule->size_over);
     else if (strcmp(name, "ObjectSizeLessThan") == 0)

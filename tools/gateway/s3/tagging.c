@@ -115,14 +115,6 @@ static void drop_open_tag(struct tag_reading *tagging)
     tagging->value = NULL;
 }
 
-static void on_tag_text(struct gw_xml_reading *reading, char **field)
-{
-    if (*field != NULL || memchr(reading->text, '\0', reading->text_length) != NULL)
-        gw_xml_stop(reading);
-    else
-        *field = gw_copy_bytes(reading->text, reading->text_length);
-}
-
 static void tagging_close(struct gw_xml_reading *reading)
 {
     struct tag_reading *tagging = reading->context;
@@ -130,9 +122,9 @@ static void tagging_close(struct gw_xml_reading *reading)
         return;
     const char *below = reading->path + strlen(tagging->path);
     if (strcmp(below, "/Tag/Key") == 0) {
-        on_tag_text(reading, &tagging->key);
+        gw_xml_take_text(reading, &tagging->key);
     } else if (strcmp(below, "/Tag/Value") == 0) {
-        on_tag_text(reading, &tagging->value);
+        gw_xml_take_text(reading, &tagging->value);
     } else if (*below == '\0') {
         if (tagging->has_set)
             gw_xml_stop(reading);

@@ -20,6 +20,14 @@ void gw_xml_refuse(struct gw_xml_reading *reading, enum s3_error error, const ch
     gw_xml_stop(reading);
 }
 
+void gw_xml_take_text(struct gw_xml_reading *reading, char **field)
+{
+    if (*field != NULL || memchr(reading->text, '\0', reading->text_length) != NULL)
+        gw_xml_stop(reading);
+    else
+        *field = gw_copy_bytes(reading->text, reading->text_length);
+}
+
 bool gw_xml_is_at(const struct gw_xml_reading *reading, const char *path)
 {
     return strcmp(reading->path, path) == 0;

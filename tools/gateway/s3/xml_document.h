@@ -36,6 +36,9 @@ enum s3_error gw_xml_read(struct slice document, void (*on_open)(struct gw_xml_r
 void gw_xml_refuse(struct gw_xml_reading *reading, enum s3_error error, const char *detail);
 /* Likewise, as malformed. */
 void gw_xml_stop(struct gw_xml_reading *reading);
+/* Keeps the text of an element that may come once, in *field, which the caller frees. If that is
+ * set already, the document is refused as malformed. */
+void gw_xml_take_text(struct gw_xml_reading *reading, char **field);
 bool gw_xml_is_at(const struct gw_xml_reading *reading, const char *path);
 
 #endif
