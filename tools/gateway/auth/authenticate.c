@@ -179,9 +179,8 @@ static enum s3_error authenticate_v4(struct s3 *s3, const char **ret_detail)
 {
     enum s3_error error = sigv4_parse(s3->request, &s3->query, (int64_t)(clock_wall_ms() / 1000),
                                       &s3->sigv4, ret_detail);
-    if (error != S3_OK)
-        return error;
-    error = verify_v4(s3, ret_detail);
+    if (error == S3_OK)
+        error = verify_v4(s3, ret_detail);
     if (error != S3_OK)
         return error;
     const struct gw_config *config = &s3->gateway->config;

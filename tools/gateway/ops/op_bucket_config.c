@@ -75,7 +75,7 @@ static const struct kind *kind_of(const struct s3 *s3)
         {"accelerate", GW_SECTIONS, .root = "AccelerateConfiguration"},
         {"requestPayment", GW_SECTIONS, .root = "RequestPaymentConfiguration",
          .content = "<Payer>BucketOwner</Payer>"},
-        /* These are put by op_NAME.c, and the encryption by op_bucket_encryption.c. */
+        /* PUT of each of these is in a file of its own, such as op_website.c. */
         {"encryption", GW_SECTION_ENCRYPTION,
          .missing = S3_ServerSideEncryptionConfigurationNotFoundError},
         {"versioning", GW_SECTION_VERSIONING, .root = "VersioningConfiguration"},
@@ -157,13 +157,6 @@ struct gw_bucket_config *s3_require_config(struct s3 *s3)
     return config;
 }
 
-static void respond_stored(struct s3 *s3, struct slice stored)
-{
-    struct text document = {0};
-    text_append_bytes(&document, stored);
-    s3_respond_xml(s3, &document);
-}
-
 void op_get_bucket_section(struct s3 *s3)
 {
     const struct kind *kind = kind_of(s3);
@@ -176,11 +169,14 @@ void op_get_bucket_section(struct s3 *s3)
             : gw_bucket_config_section(config, gw_bucket_config_place(config, kind->section));
     if (bytes.data != NULL && kind->section == GW_SECTION_LIFECYCLE)
         add_transitions(s3, config);
-    if (bytes.data == NULL)
+    if (bytes.data == NULL) {
         respond_missing(s3, kind);
-    else
-        respond_stored(s3,
-                       kind->section == GW_SECTION_PUBLIC_BLOCK ? without_suffix(bytes) : bytes);
+    } else {
+        struct text document = {0};
+        text_append_bytes(&document,
+                          kind->section == GW_SECTION_PUBLIC_BLOCK ? without_suffix(bytes) : bytes);
+        s3_respond_xml(s3, &document);
+    }
     gw_bucket_config_drop(config);
 }
 

@@ -278,13 +278,11 @@ static void take_pair(struct gw_meta *meta, unsigned tag, struct slice name, str
 
 static void take_seal(struct gw_meta *meta, struct slice bytes)
 {
-    struct sealed *sealed = gw_zalloc(sizeof *sealed);
+    struct sealed sealed = {0};
     free(meta->sealed);
-    meta->sealed = sealed;
-    if (sealed_decode(bytes, sealed))
-        return;
-    free(sealed);
     meta->sealed = NULL;
+    if (sealed_decode(bytes, &sealed))
+        gw_meta_take_sealed(meta, &sealed);
 }
 
 static void take_record(struct gw_meta *meta, unsigned tag, struct slice bytes)

@@ -5,6 +5,7 @@
 
 #include "base/contract.h"
 #include "tools/gateway/s3/checksum.h"
+#include "tools/gateway/s3/meta.h"
 #include "tools/gateway/s3/route.h"
 #include "tools/gateway/s3/sigv4.h"
 #include "tools/gateway/text/dates.h"
@@ -41,19 +42,13 @@ bool sigv2_is_presigned(const struct gw_query *query)
  * sets a header of the answer. No client signs list-type, which only chooses a listing's format. */
 static bool is_signed(struct slice name)
 {
-    static const char *const others[] = {
-        "partNumber",
-        "snapshotName",
-        "versionId",
-        "response-cache-control",
-        "response-content-disposition",
-        "response-content-encoding",
-        "response-content-language",
-        "response-content-type",
-        "response-expires",
-    };
+    static const char *const others[] = {"partNumber", "snapshotName", "versionId"};
     for (size_t i = 0; gw_route_sub_resource(i) != NULL; i++) {
         if (slice_equal(name, slice_of_text(gw_route_sub_resource(i))))
+            return true;
+    }
+    for (size_t i = 0; i < GW_CONTENT_COUNT; i++) {
+        if (slice_equal(name, slice_of_text(gw_content_overrides[i])))
             return true;
     }
     for (size_t i = 0; i < sizeof others / sizeof others[0]; i++) {
