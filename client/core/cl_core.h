@@ -60,6 +60,7 @@ struct cl_options {
     uint32_t retries_burst;      /* its size; 0 = 2,000 */
     uint64_t window_bytes;       /* in each window of one server, at most (flow.h); 0 =
                                     CL_WINDOW_BYTES */
+    bool begins_small;           /* windows for uploads begin with FLOW_LEAST_BYTES (R189) */
     uint32_t reads_lead; /* reads that a tail has more than others before these get some; 0 = 512 */
     bool knows_sealed;   /* objects that are stored encrypted are read too (base/sealed.h) */
     uint32_t watch_ms;   /* a long poll is answered after this long at the latest; 0 = 10 s */

@@ -28,7 +28,7 @@ enum {
     FLOW_FAR_US = 500000, /* a chunk that takes longer does so for lack of bandwidth */
     FLOW_VALUES_US = 1000000,
     FLOW_LONGEST_US = 3000000,
-    FLOW_SHARED_US = 600000,
+    FLOW_SHARED_US = 700000,
     FLOW_MEMORY_US = 10 * 1000 * 1000, /* so long the shortest time counts, at least */
 };
 

@@ -464,6 +464,7 @@ static void make_core(struct catena_client *client)
         .masters = masters,
         .masters_count = client->addresses_count,
         .knows_sealed = client->knows_encrypted,
+        .begins_small = client->memory.limit != UINT64_MAX, /* a server: see memory_init() */
         .fail_fast_us =
             client->fail_fast_ms > UINT64_MAX / 1000 ? UINT64_MAX : client->fail_fast_ms * 1000,
     };

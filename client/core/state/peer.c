@@ -17,6 +17,8 @@ static struct peer *peer_new(const struct cl_core *core, uint32_t id, struct sli
         flow_init(&window->flow, core->options.window_bytes);
         if (kind == WINDOW_VALUES_OUT || kind == WINDOW_VALUES_IN)
             window->flow.usual_us = FLOW_VALUES_US;
+        if (kind == WINDOW_CHUNKS_OUT && core->options.begins_small)
+            window->flow.window_bytes = FLOW_LEAST_BYTES;
         list_init(&window->debts);
         list_init(&window->ops);
         list_init(&window->node);
