@@ -127,10 +127,19 @@ static bool needs_place(const struct upload *upload)
     return !upload->has_place && upload->turn.left_bytes > SHORT_BYTES;
 }
 
+/* A client that stalls for a moment loses its place, so on a busy machine many uploads take a few
+ * pieces. If all of them counted as begun, they would share the cluster for minutes. */
+static bool has_begun(const struct upload *upload)
+{
+    return upload->turn.taken_bytes > (needs_place(upload) ? BUFFERED_BYTES : 0);
+}
+
 static bool is_overdue(const struct upload *upload, uint64_t now_us)
 {
-    return now_us >=
-           upload->since_us + GW_TURN_PATIENCE_US / (upload->turn.taken_bytes == 0 ? 1U : 2U);
+    if (has_begun(upload))
+        return now_us >= upload->since_us + GW_TURN_PATIENCE_US / 2;
+    return now_us >= upload->turn.begun_us + GW_TURN_PATIENCE_US &&
+           now_us >= upload->since_us + STUCK_US;
 }
 
 static struct rank rank_of(const struct gw_turns *turns, const struct upload *upload,
@@ -181,7 +190,7 @@ void *gw_turns_take(struct gw_turns *turns, uint64_t now_us, bool *ret_is_refuse
     }
     if (next == NULL)
         return NULL;
-    *ret_is_refused = next->turn.taken_bytes == 0 && is_overdue(next, now_us);
+    *ret_is_refused = !has_begun(next) && is_overdue(next, now_us);
     next->state = STATE_RUNNING;
     next->since_us = now_us;
     if (*ret_is_refused)

@@ -10,8 +10,8 @@
  * all parts of an object go to one chain, and the links of other chains may be idle.
  *
  * The SDKs give up after 60 s in which they could not send, so an upload is refused if it has not
- * begun after GW_TURN_PATIENCE_US. One that has begun gets a place after half that time at the
- * latest.
+ * begun after GW_TURN_PATIENCE_US. One that is past its first 2 MiB gets a place after half that
+ * time at the latest.
  *
  * Pure: time comes in as a number. */
 #ifndef CATENA_TOOLS_GATEWAY_HTTP_TURNS_H

@@ -126,6 +126,29 @@ START_TEST(short_uploads_do_not_cost_their_key_its_turn_for_a_place)
 }
 END_TEST
 
+START_TEST(an_upload_that_lost_its_place_at_once_has_not_begun)
+{
+    turns = gw_turns_new();
+    for (int i = 0; i < 4; i++)
+        add(i,
+            (struct gw_turn){.begun_us = NOW + (uint64_t)i,
+                             .taken_bytes = i == 3 ? 3ULL * MIB : PIECE,
+                             .left_bytes = 4ULL * MIB},
+            NOW);
+    ck_assert(begin(NOW) == 0 && begin(NOW) == 1);
+    uint64_t now_us = NOW;
+    for (; now_us < NOW + GW_TURN_PATIENCE_US; now_us += SECOND / 2) {
+        gw_turns_end(turns, &uploads[0], NOW - 1, now_us); /* the places make progress */
+        int number = begin(now_us);
+        ck_assert_int_eq(number, now_us == NOW + GW_TURN_PATIENCE_US / 2 ? 3 : -1);
+        ck_assert(!is_refused);
+    }
+    ck_assert_int_eq(begin(now_us + 2), 2);
+    ck_assert(is_refused);
+    gw_turns_free(turns);
+}
+END_TEST
+
 START_TEST(a_short_upload_that_found_no_worker_is_refused_too)
 {
     turns = gw_turns_new();
@@ -246,7 +269,9 @@ START_TEST(endless_uploads_give_way_and_are_not_refused)
     struct crowd crowd = {0};
     turns = gw_turns_new();
     for (int i = 1; i < 4; i++)
-        add(i, (struct gw_turn){.begun_us = 1, .taken_bytes = PIECE, .left_bytes = UINT64_MAX / 2},
+        add(i,
+            (struct gw_turn){
+                .begun_us = 1, .taken_bytes = 3ULL * MIB, .left_bytes = UINT64_MAX / 2},
             NOW);
     run_crowd(&crowd, 1, 250000);
     ck_assert_uint_gt(crowd.ended[0], 10);
@@ -257,6 +282,7 @@ START_TEST(endless_uploads_give_way_and_are_not_refused)
 END_TEST
 
 SUITE_MAIN("turns", short_uploads_do_not_cost_their_key_its_turn_for_a_place,
+           an_upload_that_lost_its_place_at_once_has_not_begun,
            a_short_upload_that_found_no_worker_is_refused_too, keys_and_addresses_take_turns,
            behind_one_address_keys_take_turns, places_go_to_different_objects_first,
            a_place_waits_for_the_next_piece_but_not_for_a_slow_client,
