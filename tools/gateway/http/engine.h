@@ -143,8 +143,8 @@ struct http_exchange {
     void *context;
     bool wants_check;
     bool has_body_ended;
-    unsigned interims;   /* sent to keep its client waiting */
-    uint64_t interim_us; /* the last of them */
+    size_t interim_sent; /* bytes of an interim response that is not complete */
+    uint64_t interim_us; /* when bytes of one were last sent */
     bool has_been_taken; /* a worker had a piece of the body */
     bool is_bulk;
     bool is_probed;   /* by http_is_abandoned */

@@ -2,6 +2,7 @@
 #include <poll.h>
 #include <stdlib.h>
 
+#include "base/generic/u64.h"
 #include "base/hash.h"
 #include "base/system/clock.h"
 #include "tools/gateway/http/engine.h"
@@ -134,6 +135,8 @@ static bool is_without_body(const struct http_exchange *exchange)
            exchange->status == 304;
 }
 
+static const char interim[] = "HTTP/1.1 100 Continue\r\n\r\n";
+
 static void append_head(struct http_exchange *exchange, struct text *out)
 {
     struct timespec now;
@@ -161,6 +164,8 @@ static void prepare(struct http_exchange *exchange)
                            !exchange->has_body_ended || atomic_load(&server->is_draining) ||
                            exchange->connection->generation != atomic_load(&server->generation) ||
                            http_wire_needs_reconnect(&exchange->connection->wire);
+    if (exchange->interim_sent > 0)
+        text_append_bytes(out, slice_of_text(interim + exchange->interim_sent));
     append_head(exchange, out);
     exchange->response_head_length = out->length;
     bool has_body = !is_without_body(exchange);
@@ -207,28 +212,47 @@ enum http_send http_exchange_send(struct http_exchange *exchange)
 }
 
 /* Everything before was sent, so these few bytes always fit. */
+static bool send_interim_up_to(struct http_exchange *exchange, size_t end)
+{
+    size_t written = 0;
+    size_t length = end - exchange->interim_sent;
+    enum http_wire_result result = http_wire_write(
+        &exchange->connection->wire, interim + exchange->interim_sent, length, true, &written);
+    exchange->interim_sent = end % strlen(interim);
+    exchange->interim_us = clock_monotonic_us();
+    return result == HTTP_WIRE_DONE && written == length;
+}
+
 bool http_exchange_send_interim(struct http_exchange *exchange)
 {
-    static const char interim[] = "HTTP/1.1 100 Continue\r\n\r\n";
-    size_t written = 0;
-    enum http_wire_result result =
-        http_wire_write(&exchange->connection->wire, interim, sizeof interim - 1, true, &written);
-    return result == HTTP_WIRE_DONE && written == sizeof interim - 1;
+    return send_interim_up_to(exchange, strlen(interim));
+}
+
+/* SDKs that send a body in chunks state its length in a header of their own. */
+static uint64_t left_bytes(const struct http_exchange *exchange)
+{
+    uint64_t length = exchange->head.body_length;
+    const char *stated = length == UINT64_MAX
+                             ? gw_header(&exchange->head.request, "x-amz-decoded-content-length")
+                             : NULL;
+    uint64_t decoded = stated == NULL ? 0 : strtoull(stated, NULL, 10);
+    if (decoded >= exchange->bytes_in)
+        length = decoded;
+    return exchange->has_body_ended ? 0 : length - exchange->bytes_in;
 }
 
 /* Socket buffers hold megabytes, so a client may have sent all and wait for its response while the
- * body is still being stored. Another interim response restarts its timer. Go accepts five. */
+ * body is still being stored. Each byte that it receives restarts its timer. So one more interim
+ * response goes out byte by byte: Go's clients accept only five whole ones. */
 static bool keeps_client_waiting(struct http_exchange *exchange)
 {
-    enum { INTERIM_US = 30000000, INTERIMS_MAX = 3 };
-    uint64_t now_us = clock_monotonic_us();
-    uint64_t since_us = exchange->interims == 0 ? exchange->begun_us : exchange->interim_us;
+    enum { PAUSE_MAX_US = 20000000, IN_SOCKETS_BYTES = 16 << 20 };
+    uint64_t pause_us = u64_min(PAUSE_MAX_US, exchange->server->options.idle_seconds * 333333ULL);
     if (!exchange->head.expects_continue || exchange->has_responded ||
-        exchange->interims == INTERIMS_MAX || now_us < since_us + INTERIM_US)
+        exchange->interim_sent + 1 == strlen(interim) || left_bytes(exchange) > IN_SOCKETS_BYTES ||
+        clock_monotonic_us() < u64_max(exchange->interim_us, exchange->begun_us) + pause_us)
         return true;
-    exchange->interims++;
-    exchange->interim_us = now_us;
-    return http_exchange_send_interim(exchange);
+    return send_interim_up_to(exchange, exchange->interim_sent + 1);
 }
 
 /* A FIN may come from a client that still waits. An interim response tells the two apart: such a
@@ -412,19 +436,6 @@ static uint32_t retries_of(const struct http_exchange *exchange)
     const char *number = header == NULL ? NULL : strstr(header, "attempt=");
     unsigned long attempt = number == NULL ? 1 : strtoul(number + strlen("attempt="), NULL, 10);
     return attempt >= 1 && attempt <= ATTEMPTS_MAX ? (uint32_t)attempt - 1 : 0;
-}
-
-/* SDKs that send a body in chunks state its length in a header of their own. */
-static uint64_t left_bytes(const struct http_exchange *exchange)
-{
-    uint64_t length = exchange->head.body_length;
-    const char *stated = length == UINT64_MAX
-                             ? gw_header(&exchange->head.request, "x-amz-decoded-content-length")
-                             : NULL;
-    uint64_t decoded = stated == NULL ? 0 : strtoull(stated, NULL, 10);
-    if (decoded >= exchange->bytes_in)
-        length = decoded;
-    return exchange->has_body_ended ? 0 : length - exchange->bytes_in;
 }
 
 void http_exchange_take(struct http_exchange *exchange)

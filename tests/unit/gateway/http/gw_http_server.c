@@ -21,6 +21,7 @@ static struct {
     atomic_uint finished;
     atomic_uint completed;
     atomic_uint last_refusal;
+    atomic_bool is_slow;
     atomic_uint rounds_entered;
     atomic_uint rounds_left;
     pthread_mutex_t mutex;
@@ -71,6 +72,8 @@ static void on_body(struct http_exchange *exchange, struct slice bytes, bool is_
     }
     if (!is_end)
         return;
+    while (atomic_load(&bench.is_slow) && !http_is_abandoned(exchange))
+        (void)poll(NULL, 0, 10);
     if (is_path(exchange, "/stream")) {
         http_respond_stream(exchange, 200, STREAM_BYTES);
         return;
@@ -445,6 +448,23 @@ START_TEST(the_body_is_asked_for_after_the_check)
 }
 END_TEST
 
+START_TEST(a_client_that_waits_for_a_slow_store_gets_bytes_meanwhile)
+{
+    char first[3] = "";
+    int fd = dial();
+    atomic_store(&bench.is_slow, true);
+    say(fd, PUT("/checked", "Content-Length: 5\r\nExpect: 100-continue"));
+    expect(fd, "HTTP/1.1 100 Continue\r\n\r\n", "");
+    say(fd, "hello");
+    ck_assert_int_eq(recv(fd, first, 2, MSG_WAITALL), 2);
+    ck_assert_str_eq(first, "HT");
+    atomic_store(&bench.is_slow, false);
+    expect(fd, "TP/1.1 100 Continue\r\n\r\n", "");
+    expect(fd, "HTTP/1.1 200 OK", "5 bytes");
+    close(fd);
+}
+END_TEST
+
 /* botocore takes the next answer for a part of this one, and waits for its end. */
 START_TEST(a_refusal_instead_of_100_ends_the_connection_without_a_body_too)
 {
@@ -674,6 +694,7 @@ int main(void)
         head_gets_the_length_and_no_body,
         a_header_cannot_split_the_answer,
         the_body_is_asked_for_after_the_check,
+        a_client_that_waits_for_a_slow_store_gets_bytes_meanwhile,
         a_refusal_instead_of_100_ends_the_connection_without_a_body_too,
         a_refused_short_body_leaves_the_connection_usable,
         a_refused_long_body_is_answered_at_once_and_the_answer_arrives,
