@@ -187,6 +187,12 @@ set_tests_properties(sim_groupless_3810014059 PROPERTIES TIMEOUT 120 LABELS sim)
 # A stale replica deletes a kept record that a replica with a hanging disk still has as the current one.
 add_test(NAME sim_kept_600000045 COMMAND catena-sim --seed 600000045)
 set_tests_properties(sim_kept_600000045 PROPERTIES TIMEOUT 120 LABELS sim)
+# The target of a move is cancelled for a node that has returned. It has just reported a complete copy; or it has a stale
+# replica, and is needed after all.
+foreach(seed 7000000655 7000105049)
+  add_test(NAME sim_seed_${seed} COMMAND catena-sim --seed ${seed} --events restart-from,split --splits)
+  set_tests_properties(sim_seed_${seed} PROPERTIES TIMEOUT 120 LABELS sim)
+endforeach()
 # Promise 11: full links cost no replica.
 add_test(NAME sim_overload COMMAND catena-sim --overload --seed 1 --worlds 12)
 set_tests_properties(sim_overload PROPERTIES TIMEOUT 300 LABELS sim COST 500)
