@@ -82,7 +82,7 @@ static size_t fill(struct node_settings *s, struct args_option options[OPTIONS_M
          .help = "how long an upload may send no chunk before it is dropped"},
         {.name = "purge-grace", .kind = ARGS_DURATION, .value = &s->purge_grace_us,
          .initial = "60s", .maximum = 8760 * HOUR_US,
-         .help = "how long the chunks of replaced objects stay readable"},
+         .help = "how long the chunks of a replaced object stay after its last download"},
         {.name = "readers", .kind = ARGS_U32, .value = &s->readers, .initial = "2", .minimum = 1,
          .maximum = 64, .help = "threads that read chunks; as many again do erasure coding"},
         {.name = "scrub-rate", .kind = ARGS_STRING, .value = &s->scrub_rate_text,

@@ -97,7 +97,7 @@ enum args_outcome options_read(struct options *options, int argc, char **argv, s
          "memory for values in transit, in both directions; 0: a quarter of the machine's or the "
          "cgroup's memory"},
         {"timeout", ARGS_DURATION, &options->timeout_us, "10s", 100000, 0, false, NULL,
-         "timeout of each operation on the cluster; the request then gets 503 SlowDown"},
+         "timeout of each operation on the cluster; the request then fails with 503 or 500"},
         {"idle", ARGS_DURATION, &options->idle_us, "120s", 1000000, 3600000000, false, NULL,
          "how long a connection may be idle before it is closed"},
         {"drain", ARGS_DURATION, &options->drain_us, "30s", 0, 3600000000, false, NULL,
