@@ -27,6 +27,7 @@
 #include "client/io/client.h"
 #include "client/io/engine.h"
 #include "client/io/objects/hold.h"
+#include "client/io/objects/pieces.h"
 #include "client/io/status.h"
 #include "client/io/target.h"
 #include "wire/manifest.h"
@@ -40,16 +41,6 @@ enum {
 };
 
 struct fetch;
-
-struct piece {
-    uint64_t begin; /* offset of its first byte in the value */
-    uint64_t size;  /* at least 1 */
-    uint64_t checksum;
-    uint64_t first; /* number of its first chunk */
-    struct id128 upload;
-    uint32_t chunk_bytes; /* 0: `tail` holds it */
-    bool has_checksum;
-};
 
 struct download {
     struct catena_client *client;
@@ -130,81 +121,26 @@ static void ask_from_here(struct download *download)
         download->ask_index = (uint32_t)((download->offset - piece->begin) / piece->chunk_bytes);
 }
 
+/* pieces_count: the offset is behind all of them. */
+static uint32_t piece_at(const struct download *download, uint64_t offset)
+{
+    uint32_t at = 0;
+    while (at < download->pieces_count &&
+           download->pieces[at].begin + download->pieces[at].size <= offset)
+        at++;
+    return at;
+}
+
 static void set_range(struct download *download, uint64_t offset, uint64_t length)
 {
     download->begin = offset < download->size ? offset : download->size;
     uint64_t rest = download->size - download->begin;
     download->end = download->begin + (length < rest ? length : rest);
     download->offset = download->begin;
-    while (download->at < download->pieces_count &&
-           download->pieces[download->at].begin + download->pieces[download->at].size <=
-               download->begin)
-        download->at++;
+    download->at = piece_at(download, download->offset);
     download->summed = download->offset;
     begin_piece(download);
     ask_from_here(download);
-}
-
-static uint32_t chunks_of(const struct piece *piece)
-{
-    return (uint32_t)((piece->size - 1) / piece->chunk_bytes + 1);
-}
-
-/* The core has checked the parts, and with them the tail. They hold all of the range (R126). */
-static void take_manifest(struct download *download, const struct cl_result *object,
-                          struct buf *payload)
-{
-    struct slice bytes = buf_slice(payload);
-    size_t part_count = bytes.length / WIRE_PART_FIXED_BYTES; /* at most */
-    struct wire_manifest manifest = wire_manifest_of(bytes);
-    struct wire_part part;
-    uint64_t begin = object->offset;
-    uint64_t chunks = 0;
-    download->manifest = buf_ref(payload);
-    download->pieces = mem_calloc(part_count + 1, sizeof *download->pieces);
-    while (wire_manifest_next(&manifest, &part) == ERR_OK) {
-        if (part.size == 0)
-            continue;
-        PRE(download->pieces_count < part_count);
-        bool is_grown = wire_is_appended(object->multi) && part.meta.length > 0;
-        if (part.tail.length > 0)
-            download->tail = buf_copy(part.tail);
-        download->pieces[download->pieces_count++] = (struct piece){
-            .begin = begin,
-            .size = part.size,
-            .checksum = part.checksum,
-            .first = chunks,
-            .upload = part.upload,
-            .chunk_bytes = part.chunk_bytes,
-            .has_checksum = !is_grown && part.tail.length == 0,
-        };
-        begin += part.size;
-        chunks += part.chunk_count;
-    }
-    PRE(begin <= download->size);
-}
-
-static void take_object(struct download *download, const struct cl_result *object,
-                        struct buf *payload)
-{
-    if (object->part_count != 0) {
-        take_manifest(download, object, payload);
-        return;
-    }
-    bool is_inline = id128_is_none(object->upload);
-    if (is_inline)
-        download->tail = buf_ref(payload);
-    if (object->size == 0)
-        return;
-    download->pieces = mem_calloc(1, sizeof *download->pieces);
-    download->pieces_count = 1;
-    download->pieces[0] = (struct piece){
-        .size = object->size,
-        .checksum = object->checksum,
-        .upload = object->upload,
-        .chunk_bytes = is_inline ? 0 : object->chunk_bytes,
-        .has_checksum = true,
-    };
 }
 
 /* How many of the largest chunks fit the window. By that measure an object with one large record
@@ -221,8 +157,8 @@ static uint32_t window_of(const struct download *download, const struct cl_resul
             chunk_bytes = download->pieces[i].chunk_bytes;
     uint32_t window = download->client->window_bytes / chunk_bytes;
     const struct piece *last = &download->pieces[download->pieces_count - 1];
-    if (window > last->first + chunks_of(last))
-        window = (uint32_t)last->first + chunks_of(last);
+    if (window > last->first + piece_chunks(last))
+        window = (uint32_t)last->first + piece_chunks(last);
     if (window == 0)
         return 1;
     return window > WINDOW_CHUNKS_MAX ? WINDOW_CHUNKS_MAX : window;
@@ -238,7 +174,8 @@ struct download *download_new(struct catena_client *client, const struct target 
     download->timeout_ms = target->options.timeout_ms;
     download->chain = object->chain;
     download->size = object->size;
-    take_object(download, object, payload);
+    download->pieces = pieces_of(object, payload, &download->pieces_count, &download->tail);
+    download->manifest = object->part_count != 0 ? buf_ref(payload) : NULL;
     set_range(download, offset, length);
     download->has_all_pieces = download_length(download) == download->size;
     download->window = window_of(download, object);
@@ -316,6 +253,18 @@ static void fetch_free(struct fetch *fetch)
     mem_free(fetch);
 }
 
+/* The ring must be empty. */
+static void give_memory_back(struct download *download)
+{
+    pthread_mutex_lock(&download->client->mutex);
+    buf_unref(download->current);
+    buf_unref(download->lent);
+    download->current = download->lent = NULL;
+    download->asked = 0;
+    count(download);
+    pthread_mutex_unlock(&download->client->mutex);
+}
+
 static void download_destroy(struct download *download)
 {
     PRE(download->under_way == 0);
@@ -325,13 +274,7 @@ static void download_destroy(struct download *download)
     mem_free(download->ring);
     buf_unref(download->tail);
     buf_unref(download->manifest);
-    buf_unref(download->current);
-    buf_unref(download->lent);
-    download->current = download->lent = NULL;
-    pthread_mutex_lock(&download->client->mutex);
-    download->asked = 0;
-    count(download);
-    pthread_mutex_unlock(&download->client->mutex);
+    give_memory_back(download);
     checksum_stream_free(download->sum);
     mem_free(download->pieces);
     pthread_cond_destroy(&download->is_changed);
@@ -420,18 +363,12 @@ static void fetch_done(struct call *call, const struct call_end *end)
         async_go_on(download);
 }
 
-static uint64_t chunk_length(const struct piece *piece, uint32_t index)
-{
-    uint64_t rest = piece->size - (uint64_t)index * piece->chunk_bytes;
-    return rest < piece->chunk_bytes ? rest : piece->chunk_bytes;
-}
-
 /* What the download needs of a chunk (R67); empty if that is all of it. */
 static struct wire_chunk_range range_of(const struct download *download, const struct piece *piece,
                                         uint32_t index)
 {
     uint64_t begin = piece->begin + (uint64_t)index * piece->chunk_bytes;
-    uint64_t length = chunk_length(piece, index);
+    uint64_t length = piece_chunk_length(piece, index);
     uint64_t from = download->begin > begin ? download->begin - begin : 0;
     uint64_t to = download->end - begin < length ? download->end - begin : length;
     if (to - from == length)
@@ -452,7 +389,7 @@ static void ask(struct download *download, const struct piece *piece, struct fet
         .upload = piece->upload,
         .index = download->ask_index,
         .range = range_of(download, piece, download->ask_index),
-        .size = chunk_length(piece, download->ask_index),
+        .size = piece_chunk_length(piece, download->ask_index),
         .deadline_us = deadline_after(download->client, download->timeout_ms),
     };
     pthread_mutex_lock(&download->client->mutex);
@@ -499,10 +436,10 @@ static void ask_ahead(struct download *download, bool may_block)
         uint64_t number = piece->first + download->ask_index;
         struct fetch **slot = &download->ring[number % download->window];
         if (*slot != NULL ||
-            !may_ask(download, chunk_length(piece, download->ask_index), may_block))
+            !may_ask(download, piece_chunk_length(piece, download->ask_index), may_block))
             return;
         ask(download, piece, slot);
-        if (++download->ask_index == chunks_of(piece)) {
+        if (++download->ask_index == piece_chunks(piece)) {
             download->ask_piece++;
             download->ask_index = 0;
         }
@@ -713,27 +650,13 @@ bool download_is_ready(struct download *download)
     return is_ready;
 }
 
-/* Gives back all chunks, and goes on from `offset`. */
-static void start_again(struct download *download)
-{
-    drop_ring(download);
-    ask_from_here(download);
-    pthread_mutex_lock(&download->client->mutex);
-    buf_unref(download->current);
-    buf_unref(download->lent);
-    download->current = download->lent = NULL;
-    download->asked = 0;
-    count(download);
-    pthread_mutex_unlock(&download->client->mutex);
-}
-
 bool download_seek(struct download *download, uint64_t offset, uint64_t length)
 {
     if (!download->has_all_pieces)
         return false;
-    download->at = 0;
+    drop_ring(download);
+    give_memory_back(download);
     set_range(download, offset, length);
-    start_again(download);
     pthread_mutex_lock(&download->client->mutex);
     if (!download->is_corrupt)
         download->err = ERR_OK;
@@ -751,11 +674,11 @@ bool download_pause(struct download *download, uint64_t unread)
     bool has_chunks = download->pieces_count > 0 && download->pieces[0].chunk_bytes != 0;
     if (!is_short || !has_chunks || download->is_corrupt)
         return false;
+    drop_ring(download);
+    give_memory_back(download);
     download->offset -= unread;
-    while (download->at == download->pieces_count ||
-           (download->at > 0 && download->pieces[download->at].begin > download->offset))
-        download->at--;
-    start_again(download);
+    download->at = piece_at(download, download->offset);
+    ask_from_here(download);
     return true;
 }
 
