@@ -14,7 +14,7 @@ struct kv_check_part {
 };
 
 enum { KV_CHECK_PARTS = 5 };
-/* The manifest comes first: whatever is rewritten later is recorded there. */
+/* The manifest comes early: whatever is rewritten after it is recorded there. */
 extern const struct kv_check_part kv_check_parts[KV_CHECK_PARTS];
 
 #endif
