@@ -42,6 +42,7 @@ void cm_books_row_changed(struct cm_core *core, uint32_t chain)
 {
     const struct plan_row *row = &core->state->chains[chain].active;
     struct cm_chain_book *book = &core->books[chain];
+    book->changed_us = core->now_us;
     if (row->members_count >= row->replicas)
         book->short_since_us = 0;
     else if (book->short_since_us == 0)

@@ -36,6 +36,7 @@ struct cm_chain_book {
     bool spares_silent;         /* its last copies: looked at again when their time is over */
     bool awaits_beat;           /* the decided row waits for a heartbeat of one of its members */
     uint32_t leaver;            /* of the chain, before its newest change (D31) */
+    uint64_t changed_us;        /* its row changed then, or this leader began */
     uint64_t unsound_us;        /* its row changed then, or a member was damaged or halted (R44) */
     uint64_t short_since_us;    /* it has too few members, as far as this leader knows; 0: no */
     uint64_t told;              /* newest committed position that a member told this leader (R34) */

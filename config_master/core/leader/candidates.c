@@ -297,13 +297,16 @@ static bool may_be_early(struct cm_core *core, const struct cm_node *node, uint6
     return false;
 }
 
-/* The node has taken back no chain for as long as an absent node is waited for (D35). During a
- * planned stop it could not. */
-static bool has_stalled(const struct cm_core *core, const struct cm_node *node,
-                        const struct cm_live *live, uint64_t arrival_us)
+/* The node has taken back no chain for as long as an absent node is waited for (D35). Only the time
+ * counts in which this chain could have been repaired. */
+static bool has_stalled(struct cm_core *core, const struct plan_row *row,
+                        const struct cm_node *node, uint64_t arrival_us)
 {
-    uint64_t since_us = u64_max(u64_max(live->alive_since_us, live->rejoined_us),
-                                u64_max(core->since_us, core->stopped_us));
+    const struct cm_live *live = cm_live(core, node->id);
+    const struct cm_live *tail = cm_live(core, row->members[row->members_count - 1].node);
+    uint64_t ready_us = u64_max(u64_max(core->books[row->chain].changed_us, core->stopped_us),
+                                tail == NULL ? 0 : tail->alive_since_us);
+    uint64_t since_us = u64_max(u64_max(live->alive_since_us, live->rejoined_us), ready_us);
     return core->now_us >= since_us + arrival_us &&
            core->now_us >= cm_awaited_until_us(core, node, since_us, false);
 }
@@ -335,7 +338,7 @@ uint32_t cm_candidates_among(struct cm_core *core, const struct plan_row *row,
             continue;
         bool is_busy = !have_room(core, row, node->id) || core->now_us < live->readmit_us ||
                        (!is_intact && may_be_early(core, node, arrival_us));
-        bool is_complete = is_intact && !(is_busy && has_stalled(core, node, live, arrival_us));
+        bool is_complete = is_intact && !(is_busy && has_stalled(core, row, node, arrival_us));
         struct origin position =
             is_complete ? cm_rescue_position(core, node, row->chain) : (struct origin){0};
         /* Among complete replicas, has_data only decides between equal positions. */

@@ -186,6 +186,24 @@ START_TEST(a_host_that_returns_need_not_wait_for_one_that_a_new_leader_guesses)
 }
 END_TEST
 
+/* The nodes could take nothing back meanwhile, so they have not stalled. */
+START_TEST(nodes_that_return_long_before_the_last_replica_copy_nothing)
+{
+    start("aabbcc");
+    stop_host('a');
+    stop_host('b');
+    (void)run(5 * SECOND_US);
+    stop_host('c');
+    start_host('a');
+    (void)run(world.options.replace_after_us + SECOND_US);
+    start_host('c');
+    (void)run(SECOND_US / 10); /* the chains still name the joiners of before */
+    ck_assert_uint_eq(run(8 * SECOND_US), 0);
+    expect_replicas(2);
+    world_release(&world);
+}
+END_TEST
+
 START_TEST(the_newest_replica_joins_first)
 {
     start("abc");
@@ -216,4 +234,5 @@ SUITE_MAIN("cm_returns", two_of_three_hosts_return_and_copy_nothing,
            a_disk_that_never_starts_is_replaced_by_the_other_disk_of_its_host,
            a_full_resync_gives_way_to_a_host_that_returns,
            a_host_that_returns_need_not_wait_for_one_that_a_new_leader_guesses,
+           nodes_that_return_long_before_the_last_replica_copy_nothing,
            the_newest_replica_joins_first)
