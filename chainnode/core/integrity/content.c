@@ -1,7 +1,7 @@
 #include "chainnode/core/integrity/content.h"
 
 #include "base/features.h"
-#include "chainnode/core/format/kept_key.h"
+#include "base/generic/u64.h"
 #include "chainnode/core/format/key_list.h"
 #include "chainnode/core/format/rows_sum.h"
 #include "chainnode/core/integrity/counts.h"
@@ -64,14 +64,6 @@ bool cn_content_is_comparable(const struct cn_chain *chain)
     return !chain->content.is_relative && chain->apply_emitted >= chain->content.copied_lsn;
 }
 
-/* A record of an older epoch with a higher LSN is left of a history that a restart gave up (R62).
- * No entry is on its way for it, and an idle chain would never reach that LSN. */
-static void note_copied(struct cn_content *content, struct origin as_of, struct origin written)
-{
-    if (written.epoch >= as_of.epoch && written.lsn > content->copied_lsn)
-        content->copied_lsn = written.lsn;
-}
-
 bool cn_content_of_range(const struct cn_core *core, unsigned family, struct slice rows,
                          struct content_sum *ret_sum)
 {
@@ -89,7 +81,8 @@ bool cn_content_of_range(const struct cn_core *core, unsigned family, struct sli
     return true;
 }
 
-/* Rows of a copy may be newer than its `as_of`. */
+/* Only the rows of a copy without sums may be newer than its `as_of`. In any other, a higher LSN is
+ * left of a history that a restart gave up (R62), and an idle chain would never reach it. */
 void cn_content_copied(struct cn_core *core, struct cn_chain *chain,
                        const struct cn_sync_message *range)
 {
@@ -100,8 +93,7 @@ void cn_content_copied(struct cn_core *core, struct cn_chain *chain,
         target->step++;
     memcpy(target->cursor.bytes, items->to.data, items->to.length);
     target->cursor.length = items->to.length;
-    if (items->as_of.lsn > content->copied_lsn)
-        content->copied_lsn = items->as_of.lsn;
+    content->copied_lsn = u64_max(content->copied_lsn, items->as_of.lsn);
     struct cn_sync_cursor cursor = {.rest = buf_slice(range->payload)};
     struct slice key;
     struct slice value;
@@ -112,11 +104,8 @@ void cn_content_copied(struct cn_core *core, struct cn_chain *chain,
             continue; /* refused when it came */
         cn_counts_row(core, chain, items->family, key, row.bytes, true);
         content_sum_add(&content->sum, &sum);
-        note_copied(content, items->as_of, row.version);
-        struct cn_key current;
-        struct origin ended;
-        if (items->family == CN_FAMILY_OBJECTS && cn_kept_key_decode(key, &current, &ended))
-            note_copied(content, items->as_of, ended);
+        if (!target->has_sums)
+            content->copied_lsn = u64_max(content->copied_lsn, row.version.lsn);
     }
 }
 

@@ -361,7 +361,7 @@ static bool loses_ranges(struct world *of, const struct world_message *message, 
 }
 
 /* Node 1 has the position at which its resync began, and a record with a far higher LSN. */
-START_TEST(records_of_an_abandoned_history_do_not_stall_a_resync)
+static void resync_abandoned_records(unsigned later_puts)
 {
     begin();
     put_all("lost", LOST);
@@ -370,7 +370,7 @@ START_TEST(records_of_an_abandoned_history_do_not_stall_a_resync)
     lose_replicas();
     world_advance(world, SETTLE_US);
     restart_from(0, 3);
-    put_all("later", 1);
+    put_all("later", later_puts);
     start_again(1);
     world->filter = loses_ranges;
     world_row_push(world, 0, "3", 1);
@@ -383,6 +383,13 @@ START_TEST(records_of_an_abandoned_history_do_not_stall_a_resync)
     restart_from(0, 1);
     assert_joins(0, "1", 4);
     world_free(world);
+}
+
+/* The record's epoch is newer than that position's, and then older. */
+START_TEST(records_of_an_abandoned_history_do_not_stall_a_resync)
+{
+    resync_abandoned_records(0);
+    resync_abandoned_records(1);
 }
 END_TEST
 
