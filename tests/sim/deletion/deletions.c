@@ -218,16 +218,6 @@ static void search_lost_history(const struct sim_process *node, uint32_t chain,
     kv_memory_free(disk);
 }
 
-/* Whether later splits make `heir` from the keys that `chain` has now. An older ancestor has given
- * those keys away, and its restarts since then do not concern them. */
-static bool will_split_off(uint32_t chain, uint32_t heir)
-{
-    uint32_t nearest = heir;
-    while (nearest > chain && (orders_chain(nearest) == NULL || !orders_is_ancestor(nearest, heir)))
-        nearest--;
-    return nearest == chain && orders_is_ancestor(chain, heir);
-}
-
 /* `since_us` is when the copy was given up. */
 static void expect_no_lost_history(const struct sim_process *node, uint32_t chain,
                                    uint64_t since_us)
@@ -244,7 +234,7 @@ static void expect_no_lost_history(const struct sim_process *node, uint32_t chai
         return;
     *searched = latest->epoch;
     for (uint32_t heir = chain + 1; heir < SIM_CHAINS_MAX; heir++)
-        if (will_split_off(chain, heir))
+        if (orders_will_split_off(chain, heir))
             all.searched[node->id][heir] = latest->epoch;
     if (latest->is_remembered && (latest->nodes >> node->id & 1U) == 0)
         search_lost_history(node, chain, own, latest);

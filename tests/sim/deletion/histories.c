@@ -11,7 +11,9 @@
 /* The entries of one epoch. They have one head, so they do not branch. */
 struct branch {
     struct origin previous; /* of the first one */
-    uint64_t committed;     /* the highest lsn that a replica has committed */
+    /* The highest lsn that a replica has committed. After a split, a restart of the parent can
+     * commit older entries that the child never had. */
+    uint64_t committed[SIM_CHAINS_MAX];
 };
 
 /* The first replica after a restart. */
@@ -90,8 +92,10 @@ static void observe_entry(const struct kv_op *put)
 static void note_committed(uint32_t chain, struct origin last)
 {
     struct branch *branch;
-    while ((branch = branch_of(chain, last.epoch)) != NULL && branch->committed < last.lsn) {
-        branch->committed = last.lsn;
+    while ((branch = branch_of(chain, last.epoch)) != NULL && branch->committed[chain] < last.lsn) {
+        for (uint32_t heir = chain; heir < SIM_CHAINS_MAX; heir++)
+            if (heir == chain || orders_will_split_off(chain, heir))
+                branch->committed[heir] = last.lsn;
         last = branch->previous;
     }
 }
@@ -199,7 +203,7 @@ bool histories_have_lost(uint32_t chain, struct origin version, const struct res
                          const struct restart *latest)
 {
     const struct branch *branch = branch_of(chain, version.epoch);
-    if (branch == NULL || branch->committed < version.lsn || version.epoch >= latest->epoch)
+    if (branch == NULL || branch->committed[chain] < version.lsn || version.epoch >= latest->epoch)
         return false;
     /* The position of an incomplete replica says nothing about its records. */
     bool is_from_incomplete = false;

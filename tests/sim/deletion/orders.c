@@ -282,6 +282,14 @@ bool orders_is_ancestor(uint32_t older, uint32_t heir)
     return older == heir;
 }
 
+bool orders_will_split_off(uint32_t chain, uint32_t heir)
+{
+    uint32_t nearest = heir;
+    while (nearest > chain && (orders_chain(nearest) == NULL || !orders_is_ancestor(nearest, heir)))
+        nearest--;
+    return nearest == chain && orders_is_ancestor(chain, heir);
+}
+
 uint32_t orders_ancestor(uint32_t heir, uint32_t splits)
 {
     return pl_split_ancestor(all.founded, heir, splits);

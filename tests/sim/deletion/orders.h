@@ -33,6 +33,9 @@ const struct plan_row *orders_chain(uint32_t chain);
 uint32_t orders_features(void);
 /* Whether `older` has, or had before a split, the keys of `heir`. */
 bool orders_is_ancestor(uint32_t older, uint32_t heir);
+/* Whether later splits make `heir` from the keys that `chain` has now. An older ancestor has given
+ * those keys away, and its restarts since then do not concern them. */
+bool orders_will_split_off(uint32_t chain, uint32_t heir);
 /* The chain that had the keys of `heir` after that many splits. */
 uint32_t orders_ancestor(uint32_t heir, uint32_t splits);
 
