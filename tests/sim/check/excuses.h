@@ -17,7 +17,7 @@
     X(RESTART_SNAPSHOT)                                                                            \
     X(RESTART_WATCH)                                                                               \
     X(UNDATED_WATCH)                                                                               \
-    X(VERSION_HOLES)                                                                               \
+    X(MIXED_RECORDS)                                                                               \
     X(TORN_OLD_LEVEL)                                                                              \
     X(TORN_NO_BUCKET)                                                                              \
     X(STALE_HISTORY)                                                                               \

@@ -113,13 +113,13 @@ static bool check_listing(struct importer *importer, const struct cl_result *res
         restarts_incomplete_epoch(topic_place(slice_of_text(importer->key->name)));
     if (newest > VERSIONS_MAX || result->items_count > newest ||
         (!result->truncated && result->items_count != newest &&
-         !excused(EXCUSE_VERSION_HOLES, whole_epoch != 0)))
+         !excused(EXCUSE_MIXED_RECORDS, whole_epoch != 0)))
         return fail(importer, newest, "has too many or too few versions below it");
     if (was_before_call(importer, &importer->key->imports[newest + 1]))
         return fail(importer, newest + 1, "is gone");
     for (uint32_t i = 0; i < result->items_count; i++) {
         const struct wire_list_item *item = &result->items[i];
-        if (excused(EXCUSE_VERSION_HOLES, wire_id_turned_back(item->multi).epoch < whole_epoch))
+        if (excused(EXCUSE_MIXED_RECORDS, wire_id_turned_back(item->multi).epoch < whole_epoch))
             break;
         uint32_t number = newest - i;
         if (number_of(item) != number ||

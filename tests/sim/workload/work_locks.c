@@ -281,12 +281,21 @@ static void object_put(void *self, const struct cl_effect *effect)
         dawdle(holder, look_for_object);
 }
 
+/* Such a replica can have the object of a claim, and the lock record from after its end. */
+static bool is_of_incomplete_replica(const struct cl_result *object)
+{
+    uint64_t whole_epoch = restarts_incomplete_epoch(topic_place(key_of(LOCK_EPHEMERAL)));
+    return excused(EXCUSE_MIXED_RECORDS,
+                   object->err == ERR_OK && object->version.epoch < whole_epoch);
+}
+
 static void object_seen(void *self, const struct cl_effect *effect)
 {
     struct holder *holder = self;
     if (gives_up(holder, effect->result.err))
         return;
-    if (surely_holds(holder) && (effect->result.err == ERR_OK) != holder->has_put)
+    if (surely_holds(holder) && (effect->result.err == ERR_OK) != holder->has_put &&
+        !is_of_incomplete_replica(&effect->result))
         fail(holder->lock, holder->claim,
              holder->has_put ? "has lost its object" : "finds the object of a former one");
     if (holder->has_put)
@@ -352,7 +361,7 @@ static void await_free(void *self);
 static void last_object_seen(void *self, const struct cl_effect *effect)
 {
     (void)self;
-    if (effect->result.err == ERR_OK)
+    if (effect->result.err == ERR_OK && !is_of_incomplete_replica(&effect->result))
         world_fail(topic_world(), "an ephemeral object is left, and its lock is free");
 }
 
