@@ -370,6 +370,12 @@ static void tell_space(struct sim_node *node)
     step(node, &space);
 }
 
+static void note_alarm(void *process, const char *line)
+{
+    torn_note_alarm(NULL, line);
+    losses_judge_alarm(process, line);
+}
+
 static void node_start(struct sim_process *process)
 {
     struct sim_node *node = process->self;
@@ -425,7 +431,7 @@ static void node_start(struct sim_process *process)
         .scan_work = world->options.seed % 3 == 0 ? 0 : 20, /* so that scans take several slices */
         .has_met_corruption = node->has_met_corruption,
         .trace = process->trace,
-        .alarm = {.emit = torn_note_alarm},
+        .alarm = {.emit = note_alarm, .context = process},
         .on_resync = {.call = joiners_note_resync, .context = process},
     };
     node->has_met_corruption = false;

@@ -9,6 +9,7 @@
 #include "chainnode/core/format/fragment_record.h"
 #include "chainnode/core/format/rows_codec.h"
 #include "tests/sim/check/excuses.h"
+#include "tests/sim/check/restarts.h"
 
 enum { REPORT_US = 3000000, CHAIN_BYTES = 4 };
 
@@ -73,6 +74,13 @@ void losses_observe_batch(const struct sim_process *node, const struct kv_batch 
             note_mark(node, op->key);
         }
     }
+}
+
+void losses_judge_alarm(const struct sim_process *node, const char *line)
+{
+    if (all.rows.count == 0 && !all.world->options.bad_reads && restarts_count() == 0 &&
+        strstr(line, "was corrupt and is replaced") != NULL)
+        world_fail(all.world, "%s repairs what no fault has damaged: %s", node->name, line);
 }
 
 bool losses_have_row(const struct sim_process *node, unsigned family, struct slice key)

@@ -19,6 +19,10 @@ void losses_note_row(const struct sim_process *node, unsigned family, struct sli
 /* Notes the marks. */
 void losses_observe_batch(const struct sim_process *node, const struct kv_batch *batch);
 
+/* Fails the world if a chunk is repaired that nothing can have damaged. The repair would hide that
+ * a replica had lost it. */
+void losses_judge_alarm(const struct sim_process *node, const char *line);
+
 /* Whether a fault has ever hit this row of the node's disk, in whichever half of a split. */
 bool losses_have_row(const struct sim_process *node, unsigned family, struct slice key);
 /* Whether a fault that the order could not know of explains that the node lacks the row. */
