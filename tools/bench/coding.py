@@ -44,6 +44,8 @@ class Bench:
             for store in self.stores:
                 self.table.note(store.name, title, values[store])
             self.table.note(RATIO, title, values[self.coded] / values[self.replicated])
+            for peer in self.coded_stores[1:]:
+                self.table.note("against MinIO", title, values[self.coded] / values[peer])
             stores.append(stores.pop(0))
 
     def compare_gets(self, title: str) -> None:
@@ -59,8 +61,8 @@ def servers(directory: Path, options: argparse.Namespace, table: figures.Table) 
     try:
         with (Cluster(directory / "replicated", options.bin, options.bin) as replicated,
               Cluster(directory / "coded", options.bin, options.bin) as cluster, Group(directory / "minio") as minio):
-            coded = CodedCatena("4+2", cluster, options.chains)
-            bench = Bench(options, table, Catena("3 replicas", replicated, options.chains), coded, [coded])
+            coded = CodedCatena("4+2", cluster, options)
+            bench = Bench(options, table, Catena("3 replicas", replicated, options), coded, [coded])
             if program := PEERS["minio"].find(options.peers):
                 bench.coded_stores.append(Minio(minio, program, options.bin))
             yield bench
@@ -127,7 +129,7 @@ def compare_space(options: argparse.Namespace, table: figures.Table, minio: str 
     needed = 1.6 * options.space_size + 4 * options.size + 2e9
     with table.attempt("space") as directory, Cluster(directory, options.bin, options.bin) as cluster:
         figures.require_space(directory, needed)
-        space(CodedCatena("4+2", cluster, options.chains), options, table)
+        space(CodedCatena("4+2", cluster, options), options, table)
     if minio:
         with table.attempt("space-minio") as directory, Group(directory) as group:
             figures.require_space(directory, needed)
@@ -206,6 +208,7 @@ def main() -> int:
     add("--rest", type=figures.between(1, 3600), default=12,
         help="seconds in which no space returns, after which a server counts as at rest (12)")
     add("--chains", type=figures.between(1, 1024), help="chains of each cluster (the default of catena admin init)")
+    add("--direct-reads", action="store_true", help="the gateways read the nodes' files, as on a single host")
     add("--peers", type=lambda text: str(Path(text).resolve()), help="where minio is (PATH)")
     options = parser.parse_args()
     with figures.Table(parser, options) as table:

@@ -1,6 +1,7 @@
 """The three S3 servers of coding.py: Catena with replicas, Catena with 4+2, and MinIO with 4+2."""
 
 import abc
+import argparse
 import os
 import shutil
 import time
@@ -74,12 +75,12 @@ class CodedStore(Store, abc.ABC):
 
 
 class Catena(Store):
-    def __init__(self, name: str, cluster: Cluster, chains: int | None) -> None:
+    def __init__(self, name: str, cluster: Cluster, options: argparse.Namespace) -> None:
         super().__init__(name, cluster, cluster.client)
         self.cluster = cluster
         cluster.node_options = ["--purge-grace", "1s"]
-        cluster.create(nodes=WIDTH, replicas=3, chains=chains)
-        start_gateway(cluster, self.endpoint, "--direct-reads=false")
+        cluster.create(nodes=WIDTH, replicas=3, chains=options.chains)
+        start_gateway(cluster, self.endpoint, f"--direct-reads={str(options.direct_reads).lower()}")
         self.wait_ready()
 
     def fixed_bytes(self) -> int:
@@ -88,8 +89,8 @@ class Catena(Store):
 
 
 class CodedCatena(Catena, CodedStore):
-    def __init__(self, name: str, cluster: Cluster, chains: int | None) -> None:
-        super().__init__(name, cluster, chains)
+    def __init__(self, name: str, cluster: Cluster, options: argparse.Namespace) -> None:
+        super().__init__(name, cluster, options)
         self.newest_node = WIDTH
         self.busy_percent = 0.0  # of the machine's processors, during the last rebuild
         shape = f"{DATA}+{WIDTH - DATA}"
