@@ -1,9 +1,10 @@
 #!/usr/bin/env bash
 # Who reaches a node of its own host through a Unix-domain socket, without encryption, and who by TCP with TLS (D218).
-# Usage: tls_local.sh BIN
+# Usage: tls_local.sh BIN [COMMIT]     COMMIT: of a release without such sockets, which is then a peer too
 set -uo pipefail
 # shellcheck source=tests/integration/lib/skip.sh
 . "$(dirname "$0")/../lib/skip.sh"
+[ $# -lt 2 ] || old=$("$(dirname "$0")/../../lib/released" "$2") || exit
 in_network_namespace "$@"
 ip link set lo up || exit 1
 # shellcheck source=tests/integration/lib/daemons.sh
@@ -58,6 +59,13 @@ restart --listen "0.0.0.0:$port"
 goes_by unix "a client of a node that listens on all addresses"
 restart --listen "127.0.0.1:$port" --encrypt-local
 goes_by tcp "a client of a node with --encrypt-local"
+
+if [ -n "${old:-}" ]; then
+    bin=$old restart --listen "127.0.0.1:$port"
+    goes_by tcp "a client of an older node"
+    restart --listen "127.0.0.1:$port"
+    client=$old/catena goes_by tcp "an older client"
+fi
 
 say "a relay has taken the name of the node's socket"
 restart --listen "0.0.0.0:$port"
