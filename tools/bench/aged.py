@@ -4,6 +4,7 @@ The servers run one after the other, so that the background work of one does not
 installed are left out."""
 
 import argparse
+import contextlib
 import functools
 import sys
 from pathlib import Path
@@ -65,12 +66,16 @@ class Store:
         for length in self.keys:
             self.timed(f"PUT {NAMES[length]}", "put", length)
 
-    def run(self) -> None:
+
+def run_in_turns(stores: list[Store], rounds: int) -> None:
+    for store in stores:
         # One PUT is not enough: SeaweedFS refuses concurrent ones while it creates its first volumes.
-        self.group.wait_until("the first PUTs", lambda: self.load(mix="put", size=1, keys=100, once=True))
-        self.age()
-        for _ in range(self.options.rounds):
-            self.measure()
+        store.group.wait_until("the first PUTs", functools.partial(store.load, mix="put", size=1, keys=100, once=True))
+        store.age()
+    for _ in range(rounds):
+        for store in stores:
+            store.measure()
+        stores.reverse()
 
 
 def object_counts(options: argparse.Namespace) -> dict[int, int]:
@@ -80,18 +85,21 @@ def object_counts(options: argparse.Namespace) -> dict[int, int]:
 
 def run_server(name: str, directory: Path, options: argparse.Namespace, table: figures.Table) -> None:
     figures.require_space(directory, 6 * sum(length * keys for length, keys in object_counts(options).items()) + 2e9)
-    endpoint = Endpoint()
-    note = functools.partial(table.note, name)
     if name == "catena":
         table.describe(name, CATENA_DURABILITY)
-        with Cluster(directory, options.bin, options.bin, masters=3) as cluster:
-            start_catena(cluster, endpoint)
-            Store(cluster, endpoint, options, note).run()
+        builds = {name: options.bin} | ({"catena, --old": options.old} if options.old else {})
+        with contextlib.ExitStack() as stack:
+            stores = []
+            for number, (column, programs) in enumerate(builds.items()):
+                cluster = stack.enter_context(Cluster(directory / str(number), programs, programs, masters=3))
+                start_catena(cluster, endpoint := Endpoint())
+                stores.append(Store(cluster, endpoint, options, functools.partial(table.note, column)))
+            run_in_turns(stores, options.rounds)
     elif program := PEERS[name].find(options.peers):
         table.describe(name, f"{PEERS[name].version(program)}; {PEERS[name].durability}")
         with Group(directory) as group:
-            PEERS[name].start(group, program, endpoint)
-            Store(group, endpoint, options, note).run()
+            PEERS[name].start(group, program, endpoint := Endpoint())
+            run_in_turns([Store(group, endpoint, options, functools.partial(table.note, name))], options.rounds)
     else:
         table.describe(name, f"left out: {PEERS[name].program} is not in {options.peers or 'PATH'}")
 
@@ -103,6 +111,7 @@ def main() -> int:
     add = parser.add_argument
     add("--aged", action="store_true", help=argparse.SUPPRESS)
     add("--servers", type=figures.names_from(servers), default=servers, help=f"from {','.join(servers)} (all)")
+    add("--old", type=figures.programs, help="the programs of another build, which takes turns with this one")
     add("--peers", type=lambda text: str(Path(text).resolve()), help="where minio, garage and weed are (PATH)")
     add("--small-objects", type=between(100, 10**8), default=200000, help="number of 4 KiB objects (200000)")
     add("--medium-size", type=size, default="1GB", help="total size of the 48 KiB objects (1GB)")
