@@ -116,7 +116,7 @@ static void end_multi(struct cn_core *core, struct cn_chain *chain, const struct
         const struct cn_part *part = parts->items[number];
         while (err == ERR_OK && chosen.number < number)
             err = wire_manifest_next(&manifest, &chosen);
-        if (part == NULL || part->version.lsn > update->origin.lsn)
+        if (part == NULL || origin_compare(part->version, update->origin) > 0)
             continue;
         bool is_chosen = err == ERR_OK && chosen.number == number &&
                          id128_equal(chosen.upload, part->part.upload);

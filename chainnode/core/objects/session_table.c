@@ -157,7 +157,8 @@ void cn_session_expire(struct cn_core *core, struct cn_chain *chain, uint64_t id
 }
 
 /* The outcome goes in the batch of the object itself (R11, cases 25 to 26). Applying an entry that
- * the row already contains (a joiner copied a newer row) changes nothing. */
+ * the row already contains (a joiner copied a newer row) changes nothing. The row's LSN cannot tell
+ * that, because it may be of a history that a restart gave up (R159). */
 void cn_session_apply(struct cn_core *core, struct cn_chain *chain, const struct cn_entry *entry,
                       struct kv_batch *batch)
 {
@@ -168,8 +169,6 @@ void cn_session_apply(struct cn_core *core, struct cn_chain *chain, const struct
     if (session == NULL)
         return;
     struct cn_session_state *state = &session->applied;
-    if (state->exists && state->last_lsn >= update->origin.lsn)
-        return;
     if (state->exists && update->seq_floor > state->floor) {
         uint64_t end = update->seq_floor <= state->max_seq ? update->seq_floor : state->max_seq + 1;
         delete_outcomes(chain, session->id, state->floor, end, batch);

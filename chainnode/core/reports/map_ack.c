@@ -64,7 +64,7 @@ static bool has_uncommitted_intent(const struct cn_core *core, const struct cn_c
 {
     LIST_FOREACH (node, &chain->txns.all) {
         const struct cn_txn *txn = CONTAINER_OF(node, struct cn_txn, node);
-        if (txn->origin.lsn <= chain->committed || txn->map_version == core->map_version)
+        if (txn->lsn <= chain->committed || txn->map_version == core->map_version)
             continue;
         for (uint32_t i = 0; i < txn->record.parts_count; i++) {
             const struct cn_bucket *bucket = cn_bucket(core, txn->record.parts[i].bucket);
@@ -83,7 +83,7 @@ static bool checks_deleted_bucket(const struct cn_core *core, const struct cn_ch
 {
     LIST_FOREACH (node, &chain->txns.all) {
         const struct cn_txn *txn = CONTAINER_OF(node, struct cn_txn, node);
-        if (txn->outcome != CN_TXN_UNDECIDED && txn->origin.lsn <= chain->committed)
+        if (txn->outcome != CN_TXN_UNDECIDED && txn->lsn <= chain->committed)
             continue;
         for (uint32_t i = 0; txn->ended_lsn == 0 && i < txn->record.parts_count; i++) {
             const struct cn_txn_part *part = &txn->record.parts[i];

@@ -1,5 +1,6 @@
 #include "chainnode/core/state/intents.h"
 
+#include "base/generic/u64.h"
 #include "base/hash.h"
 #include "chainnode/core/format/txn_record.h"
 #include "chainnode/core/state/effects.h"
@@ -109,6 +110,8 @@ struct cn_txn *cn_intents_add(struct cn_core *core, struct cn_chain *chain, stru
     txn->record = record;
     txn->bytes = buf_ref(value);
     txn->origin = origin;
+    /* A restart from an incomplete replica can leave a record that is beyond the log (R159). */
+    txn->lsn = u64_min(origin.lsn, chain->applied.lsn);
     txn->map_version = core->map_version;
     txn->since_us = core->now_us;
     if (!record.stores_restarts)
@@ -280,7 +283,7 @@ bool cn_intents_hide_key(const struct cn_core *core, const struct cn_chain *chai
 {
     const struct cn_intent *at = map_get(&core->txns.intents, cn_intent_hash(core, bucket, key));
     for (; at != NULL; at = at->next)
-        if (at->is_write && at->txn->chain == chain && at->txn->origin.lsn <= limit &&
+        if (at->is_write && at->txn->chain == chain && at->txn->lsn <= limit &&
             is_unresolved_at(at->txn, chain->committed))
             return true;
     return false;
@@ -291,7 +294,7 @@ bool cn_intents_hide_prefix(const struct cn_chain *chain, uint64_t bucket, struc
 {
     LIST_FOREACH (node, &chain->txns.all) {
         const struct cn_txn *txn = CONTAINER_OF(node, struct cn_txn, node);
-        if (txn->origin.lsn > limit || !is_unresolved_at(txn, chain->settled.lsn))
+        if (txn->lsn > limit || !is_unresolved_at(txn, chain->settled.lsn))
             continue;
         for (uint32_t i = 0; i < txn->record.parts_count; i++) {
             const struct cn_txn_part *part = &txn->record.parts[i];

@@ -108,7 +108,7 @@ static bool is_needed(const struct cn_core *core, const struct cn_txn *txn)
 static void finish_commit(struct cn_core *core, struct cn_txn *txn)
 {
     const struct cn_txn_record *record = &txn->record;
-    if (txn->origin.lsn > txn->chain->committed && !PLANTED(R78_TOLD_BEFORE_COMMIT))
+    if (txn->lsn > txn->chain->committed && !PLANTED(R78_TOLD_BEFORE_COMMIT))
         return;
     if (!is_needed(core, txn)) {
         if (is_cheap_now(core, txn->chain) && cn_txn_may_order(core, txn->chain)) {

@@ -46,7 +46,7 @@ static void answer(struct cn_core *core, struct cn_chain *chain, const struct cn
         !PLANTED(R83_OTHER_HALF_ANSWERS))
         return;
     const struct cn_txn *txn = find(core, chain, name, true);
-    if (txn != NULL && txn->origin.lsn <= chain->committed)
+    if (txn != NULL && txn->lsn <= chain->committed)
         cn_notice_add(core, chain, 0, WIRE_RESOLVE_COMMITTED, name, asker);
     if (txn != NULL || !cn_txn_may_order(core, chain))
         return;

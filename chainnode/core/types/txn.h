@@ -77,6 +77,7 @@ struct cn_txn {
     struct cn_txn_record record; /* its slices point into `bytes` */
     struct buf *bytes;
     struct origin origin; /* of the entry that stored it */
+    uint64_t lsn;         /* it is committed with this entry; see cn_intents_add */
     uint64_t ended_lsn;   /* of the entry that replaces or deletes it; 0: it is *open* */
     uint64_t map_version; /* the node's, when it got the record */
     uint64_t since_us;    /* when it got the record */

@@ -361,7 +361,7 @@ static bool loses_ranges(struct world *of, const struct world_message *message, 
 }
 
 /* Node 1 has the position at which its resync began, and a record with a far higher LSN. */
-static void resync_abandoned_records(unsigned later_puts)
+static void restart_with_abandoned_records(unsigned later_puts)
 {
     begin();
     put_all("lost", LOST);
@@ -381,15 +381,34 @@ static void resync_abandoned_records(unsigned later_puts)
     start_again(1);
     world_advance(world, SETTLE_US);
     restart_from(0, 1);
-    assert_joins(0, "1", 4);
-    world_free(world);
 }
 
 /* The record's epoch is newer than that position's, and then older. */
 START_TEST(records_of_an_abandoned_history_do_not_stall_a_resync)
 {
-    resync_abandoned_records(0);
-    resync_abandoned_records(1);
+    for (unsigned later_puts = 0; later_puts < 2; later_puts++) {
+        restart_with_abandoned_records(later_puts);
+        assert_joins(0, "1", 4);
+        world_free(world);
+    }
+}
+END_TEST
+
+START_TEST(a_session_of_an_abandoned_history_still_gets_each_write_once)
+{
+    restart_with_abandoned_records(1);
+    struct origin versions[2];
+    uint64_t seq = ++world->seq[0];
+    for (unsigned i = 0; i < ARRAY_COUNT(versions); i++) {
+        world_advance(world, SETTLE_US);
+        uint64_t put =
+            world_put_at(world, 1, 0, world->session, seq, "once", "value", 0, (struct origin){0});
+        world_advance(world, SETTLE_US);
+        assert_outcome(world, put, ERR_OK);
+        versions[i] = updated(world, put)->version;
+    }
+    ck_assert_int_eq(origin_compare(versions[0], versions[1]), 0);
+    world_free(world);
 }
 END_TEST
 
@@ -742,6 +761,7 @@ SUITE_MAIN("chain_rescue", a_replica_that_returns_sets_the_lost_objects_aside_an
            a_record_that_the_store_hides_makes_the_copy_incomplete,
            a_second_restart_can_use_the_better_copy_and_sets_the_other_history_aside,
            records_of_an_abandoned_history_do_not_stall_a_resync,
+           a_session_of_an_abandoned_history_still_gets_each_write_once,
            a_joiner_that_misses_the_epoch_of_its_restart_starts_the_chain_in_the_next,
            a_restart_from_nothing_sets_everything_aside_once,
            a_copy_that_is_not_ahead_sets_nothing_aside,
