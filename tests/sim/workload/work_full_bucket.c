@@ -46,6 +46,17 @@ static bool has_quota(void)
     return bucket != NULL && bucket->quota.objects != 0;
 }
 
+/* Then there is room, and a refusal only shows that the count lags behind a deletion. */
+static bool may_have_lost_objects(void)
+{
+    char key[sizeof full.key];
+    for (uint32_t i = 0; i < QUOTA_OBJECTS; i++)
+        if (restarted_since(
+                place_of("full", slice_of_text(text_format(key, sizeof key, "f-%u", i))), 0))
+            return true;
+    return false;
+}
+
 static void judge_put(enum err err)
 {
     struct world *world = full.world;
@@ -58,7 +69,7 @@ static void judge_put(enum err err)
         full.starts = count_starts();
     }
     if (err == ERR_OK && full.refused_us != 0 && world->now_us > full.refused_us + STEADY_US &&
-        !any_restarted_since(full.refused_us))
+        !any_restarted_since(full.refused_us) && !may_have_lost_objects())
         world_fail(world, "a bucket that is at its quota has taken %s", full.key);
     if (err == ERR_OK || err == ERR_OUTCOME_UNKNOWN) {
         full.refused_us = 0;
