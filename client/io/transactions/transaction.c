@@ -165,7 +165,7 @@ static void add_stream(struct catena_transaction *transaction, struct catena_put
         status = put_stream_detach(stream, &target, &value);
     if (status != CATENA_OK)
         (void)break_at(transaction, transaction->count, status);
-    if (transaction->state == TRANSACTION_OPEN) {
+    if (status == CATENA_OK && transaction->state == TRANSACTION_OPEN) {
         append(transaction, CL_OP_PUT, &target)->submit = value;
     } else if (transaction->state == TRANSACTION_UNSTAGED) {
         const struct target *named = put_stream_target(stream, transaction->client);

@@ -41,7 +41,7 @@ static bool compare(struct cm_core *core, struct cm_live *live, const struct wir
     const struct cm_retired_disk *disk = cm_retired_disk(core->state, node);
     uint32_t first = first_of(disk, kind);
     uint32_t count = first_of(disk, kind + 1) - first;
-    bool *is_there = count == 0 ? NULL : mem_calloc(count, sizeof *is_there);
+    bool *is_there = mem_calloc(count, sizeof *is_there);
     bool is_listed = true;
     for (uint32_t i = 0; i < reported_count(beat, kind); i++) {
         struct wire_retired name = reported(beat, kind, i);
@@ -52,7 +52,7 @@ static bool compare(struct cm_core *core, struct cm_live *live, const struct wir
         if (copy == NULL) {
             cm_orders_change(core, CM_RETIRED_LIST, node, &name);
             is_listed = false;
-        } else if (is_there != NULL) {
+        } else {
             is_there[copy - &disk->copies[first]] = true;
         }
     }

@@ -193,6 +193,7 @@ static void send_arrivals(struct load *load, uint64_t elapsed_us)
 {
     if (load->rate > 0) {
         for (; (double)load->arrivals <= load->rate * (double)elapsed_us / 1e6; load->arrivals++)
+            /* NOLINTNEXTLINE(clang-analyzer-core.DivideZero): main() demands a gateway */
             (void)send_next(load, &load->gateways[load->arrivals % load->gateway_count]);
         return;
     }
@@ -252,6 +253,7 @@ int main(int argc, char **argv)
     for (size_t i = 0; i < load.gateway_count; i++)
         load.gateways[i].ip = argv[FIRST_ADDRESS + i];
     for (size_t i = 0; i < count; i++) {
+        /* NOLINTNEXTLINE(clang-analyzer-core.DivideZero): checked above */
         struct gateway *gateway = &load.gateways[i % load.gateway_count];
         clients[i] =
             (struct client){.exchange.fd = -1, .gateway = gateway, .next_idle = gateway->idle};

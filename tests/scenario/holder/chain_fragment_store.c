@@ -338,7 +338,8 @@ static unsigned format_of_sum_after_early_scrub(uint32_t level)
     ck_assert_int_eq(
         kv_get(&group.world->nodes[1].kv, CN_FAMILY_META, cn_fragment_key_slice(&key), &sum),
         ERR_OK);
-    unsigned format = buf_slice(sum).data[0];
+    ck_assert_ptr_nonnull(sum);
+    unsigned format = sum->data[0];
     buf_unref(sum);
     group_end();
     return format;

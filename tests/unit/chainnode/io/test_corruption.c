@@ -195,8 +195,8 @@ START_TEST(the_scrub_counts_the_records_and_chunks_that_a_set_aside_copy_has_los
     struct cn_set_aside moved = {.copy = aside_return()};
     struct kv_memory *store = world->nodes[1].store;
     struct kv_batch *batch = kv_batch_new();
-    struct cn_key records[ASIDE_OBJECTS];
-    struct cn_key chunks[ASIDE_OBJECTS];
+    struct cn_key records[ASIDE_OBJECTS] = {0};
+    struct cn_key chunks[ASIDE_OBJECTS] = {0};
     move_records(moved.copy, CN_SET_ASIDE_FIRST, CN_FAMILY_OBJECTS, records);
     move_records(moved.copy, CN_SET_ASIDE_FIRST, CN_FAMILY_CHUNKS, chunks);
     moved.copy.number = CN_SET_ASIDE_FIRST;

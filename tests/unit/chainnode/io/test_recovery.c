@@ -259,7 +259,7 @@ static const char *manifest_path(char path[PATH_BYTES])
 static off_t manifest_boundary(unsigned n)
 {
     char path[PATH_BYTES];
-    off_t begins[256];
+    off_t begins[256] = {0};
     unsigned count = 0;
     struct buf *bytes = NULL;
     ck_assert_int_eq(file_read(manifest_path(path), 32 << 10, &bytes), ERR_OK);
@@ -268,6 +268,7 @@ static off_t manifest_boundary(unsigned n)
         begins[count++] = (off_t)at;
     begins[count] = (off_t)bytes->length;
     buf_unref(bytes);
+    ck_assert_uint_le(n, count);
     return begins[count - n];
 }
 

@@ -83,7 +83,7 @@ END_TEST
 /* R162. The fourth node has no chain, but may have fragments. */
 START_TEST(suspect_node_is_neither_replicated_nor_gone)
 {
-    struct catena_node four[4];
+    static struct catena_node four[4];
     make_healthy();
     memcpy(four, nodes, sizeof nodes);
     four[3] = (struct catena_node){.node = 4, .state = "suspect"};
@@ -198,7 +198,7 @@ END_TEST
 
 START_TEST(chain_is_not_replicated_while_the_masters_have_to_spread_it)
 {
-    struct catena_node four[4];
+    static struct catena_node four[4];
     struct catena_placement placements[] = {
         {.host = "a"}, {.host = "a"}, {.host = "b"}, {.host = "c"}};
     enum catena_exposure exposures[] = {CATENA_EXPOSURE_NONE, CATENA_EXPOSURE_SHARED_HOST};
