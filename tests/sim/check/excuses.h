@@ -55,6 +55,7 @@
     X(STOP_AT_UNREADABLE)                                                                          \
     X(STOP_TO_REBUILD)                                                                             \
     X(CORRUPT_SNAPSHOT)                                                                            \
+    X(COUNT_IN_DOUBT)                                                                              \
     X(CORRUPT_QUOTA)                                                                               \
     X(RESTORED_SETTINGS)                                                                           \
     X(RESTORED_BUCKET)                                                                             \

@@ -47,8 +47,11 @@ static void walk(struct sim_process *node, const struct cn_set_aside *aside)
         next.key = slice_of(name, object->key.length);
         next.made = object->made;
     }
-    if (!node->doomed &&
-        (count != copy.objects || count != preserved_count(node, aside, &is_damaged)))
+    bool is_counted =
+        count == copy.objects ||
+        excused(EXCUSE_COUNT_IN_DOUBT,
+                node->world->options.bad_reads && count < copy.objects && aside->policies != 0);
+    if (!node->doomed && (!is_counted || count != preserved_count(node, aside, &is_damaged)))
         world_fail(
             node->world, "%s names %llu objects of its copy of chain %u, and has counted %llu",
             node->name, (unsigned long long)count, copy.chain, (unsigned long long)copy.objects);
