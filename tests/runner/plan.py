@@ -167,7 +167,7 @@ def sanitizer(minutes, preset, name, slow, unit_label, process_labels):
 CLUSTER = long_tests("cli|cluster|copies|library|tls", half_wait)
 PEERS = long_tests("peers", half_wait)
 MANUAL = long_tests("manual", half_wait)
-FAULTS = long_tests("chaos|disks|salvage", half_wait)
+FAULTS = long_tests("chaos|disks|endurance|salvage", half_wait)
 S3 = long_tests("s3", few_wait)
 MOUNT = long_tests("mount", few_wait)
 CODING = long_tests("coding", few_wait)
@@ -190,7 +190,9 @@ PARTS = {
                      [some(None, long_tests("overload", alone), "overload_lasting")], [named("overload_sampled", alone)], ()),
     "overload-lasting": Part(50, "minutes of overload by real applications",
                              [Step("long cells", "release", "-R ^overload_lasting$", alone)], [named("overload_lasting_sampled", alone)], ()),
-    "faults": integration(15, "full and corrupt disks; the checks of catena-chaos", FAULTS, [some(10, FAULTS, SOAKS)]),
+    "faults": integration(30, "full and corrupt disks; the checks of catena-chaos; a short endurance run", FAULTS, [
+        some(10, FAULTS, f"{SOAKS}|endurance"),
+    ]),
     "disks-1": disk_sweep(30, "on one of three hosts, before a start", "one_start", "one"),
     "disks-2": disk_sweep(45, "on one of three hosts, while it runs", "one_running", "one"),
     "disks-3": disk_sweep(35, "on all three hosts, before a start", "all_start", "all"),

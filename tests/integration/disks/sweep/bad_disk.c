@@ -1,7 +1,7 @@
 /* Disks with bad sectors, for loop devices: a file system with one file for each image, named 1, 2
- * and so on. Writes stay in memory, so the images never change.
+ * and so on. Without --write-through, writes stay in memory, so the images never change.
  *
- *   bad_disk MOUNT_POINT IMAGE...
+ *   bad_disk [--write-through] MOUNT_POINT IMAGE...
  *
  * Setting the attribute user.bad of a file to a decimal offset makes that sector unreadable. As on
  * a real disk, it heals when it is written. */
@@ -16,12 +16,14 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/mount.h>
 #include <unistd.h>
 
 enum { DISKS_MAX = 9, SECTOR_BYTES = 4096 };
 
 struct disk {
-    char *bytes;
+    int fd;
+    char *bytes; /* NULL: writes go through */
     size_t size;
     bool has_bad_sector;
     size_t bad_offset;
@@ -48,8 +50,8 @@ static void *on_init(struct fuse_conn_info *connection, struct fuse_config *conf
     config->direct_io = 1;
     config->attr_timeout = 3600;
     /* The last process of a mount namespace unmounts its file systems. If that were this one, it
-     * would wait for its own answers. */
-    if (unshare(CLONE_NEWNS) != 0) {
+     * would wait for its own answers. Its new one must not keep other disks mounted either. */
+    if (unshare(CLONE_NEWNS) != 0 || (disks[0].bytes == NULL && umount2("/", MNT_DETACH) != 0)) {
         perror("bad_disk: cannot leave the mount namespace");
         _exit(1);
     }
@@ -80,6 +82,8 @@ static int on_read(const char *path, char *out, size_t length, off_t at,
     if (disk->has_bad_sector && offset < disk->bad_offset + SECTOR_BYTES &&
         offset + length > disk->bad_offset)
         return -EIO;
+    if (disk->bytes == NULL)
+        return pread(disk->fd, out, length, at) == (ssize_t)length ? (int)length : -EIO;
     memcpy(out, disk->bytes + offset, length);
     return (int)length;
 }
@@ -93,8 +97,21 @@ static int on_write(const char *path, const char *in, size_t length, off_t at,
     length = length_within(disk, offset, length);
     if (offset <= disk->bad_offset && offset + length >= disk->bad_offset + SECTOR_BYTES)
         disk->has_bad_sector = false;
+    if (disk->bytes == NULL)
+        return pwrite(disk->fd, in, length, at) == (ssize_t)length ? (int)length : -EIO;
     memcpy(disk->bytes + offset, in, length);
     return (int)length;
+}
+
+/* A discard keeps the image sparse. */
+static int on_fallocate(const char *path, int mode, off_t at, off_t length,
+                        struct fuse_file_info *file)
+{
+    (void)file;
+    const struct disk *disk = disk_of(path);
+    if (disk->bytes != NULL)
+        return -EOPNOTSUPP;
+    return fallocate(disk->fd, mode, at, length) == 0 ? 0 : -errno;
 }
 
 static int on_setxattr(const char *path, const char *name, const char *value, size_t length,
@@ -111,28 +128,30 @@ static int on_setxattr(const char *path, const char *name, const char *value, si
     return 0;
 }
 
-static bool map_image(const char *path, struct disk *disk)
+static bool open_image(const char *path, bool writes_through, struct disk *disk)
 {
-    int fd = open(path, O_RDONLY | O_CLOEXEC);
-    if (fd < 0)
+    disk->fd = open(path, (writes_through ? O_RDWR : O_RDONLY) | O_CLOEXEC);
+    if (disk->fd < 0)
         return false;
-    disk->size = (size_t)lseek(fd, 0, SEEK_END);
-    disk->bytes =
-        mmap(NULL, disk->size, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_NORESERVE, fd, 0);
-    close(fd);
+    disk->size = (size_t)lseek(disk->fd, 0, SEEK_END);
+    if (!writes_through)
+        disk->bytes = mmap(NULL, disk->size, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_NORESERVE,
+                           disk->fd, 0);
     return disk->bytes != MAP_FAILED;
 }
 
 int main(int argc, char **argv)
 {
-    disk_count = argc - 2;
+    bool writes_through = argc > 1 && strcmp(argv[1], "--write-through") == 0;
+    char **paths = argv + (writes_through ? 2 : 1);
+    disk_count = argc - (writes_through ? 3 : 2);
     if (disk_count < 1 || disk_count > DISKS_MAX) {
-        fputs("usage: bad_disk MOUNT_POINT IMAGE...\n", stderr);
+        fputs("usage: bad_disk [--write-through] MOUNT_POINT IMAGE...\n", stderr);
         return 2;
     }
     for (int i = 0; i < disk_count; i++) {
-        if (!map_image(argv[i + 2], &disks[i])) {
-            perror(argv[i + 2]);
+        if (!open_image(paths[i + 1], writes_through, &disks[i])) {
+            perror(paths[i + 1]);
             return 1;
         }
     }
@@ -140,9 +159,10 @@ int main(int argc, char **argv)
                                                       .getattr = on_getattr,
                                                       .read = on_read,
                                                       .write = on_write,
+                                                      .fallocate = on_fallocate,
                                                       .setxattr = on_setxattr};
     char foreground[] = "-f";
     char one_thread[] = "-s";
-    char *arguments[] = {argv[0], foreground, one_thread, argv[1], NULL};
+    char *arguments[] = {argv[0], foreground, one_thread, paths[0], NULL};
     return fuse_main(4, arguments, &operations, NULL);
 }

@@ -1,0 +1,5 @@
+# A short endurance run, with most events once (README.md). The full one is a command of its own.
+if(TARGET bad_disk)
+  integration_script(endurance run 2400 long ${bin} --bad-disk ${helpers}/bad_disk --scale 0.01 --pace 0.3 --hours 0.2)
+  set_tests_properties(endurance PROPERTIES RUN_SERIAL TRUE)
+endif()

@@ -1,0 +1,84 @@
+"""An ext4 file system in a sparse image, which can lose its power and get bad sectors."""
+
+import fcntl
+import functools
+import json
+import os
+import struct
+import subprocess
+
+from sandbox import run, wait_until
+
+SECTOR = 4096
+FIBMAP = 1
+EXT4_IOC_SHUTDOWN = 0x8004587D
+EXT4_GOING_FLAGS_NOLOGFLUSH = 2
+
+
+class Disk:
+    """With `bad_disk`, that program is beneath the loop device. It costs too much CPU time for all disks."""
+
+    def __init__(self, directory, bad_disk):
+        self.directory = directory
+        self.image = directory.with_suffix(".image")
+        self.bad_disk = bad_disk
+        self.bad_mount = directory.with_suffix(".bad")
+        self.bad_server = None
+        self.source = self.bad_mount / "1" if bad_disk else self.image
+
+    def format(self, size):
+        self.image.unlink(missing_ok=True)
+        run("mkfs.ext4", "-q", "-b", SECTOR, "-m", 0, "-N", 20000, "-E", "lazy_itable_init=0,lazy_journal_init=1", self.image, f"{size >> 20}M")
+
+    def mount(self):
+        self.directory.mkdir(exist_ok=True)
+        if self.bad_disk:
+            self.bad_mount.mkdir(exist_ok=True)
+            self.bad_server = subprocess.Popen([self.bad_disk, "--write-through", self.bad_mount, self.image])
+            wait_until("bad_disk serves", self.source.exists)
+        device = run("losetup", "--find", "--show", "--sector-size", SECTOR, f"--direct-io={'off' if self.bad_disk else 'on'}", self.source).strip()
+        try:
+            run("mount", "-o", "noatime,discard", device, self.directory)
+        finally:
+            run("losetup", "--detach", device)  # as soon as it is unmounted
+
+    def unmount(self):
+        def is_unmounted(path):
+            return subprocess.run(["umount", path], capture_output=True, check=False).returncode == 0
+
+        wait_until(f"{self.directory} is unmounted", lambda: is_unmounted(self.directory))
+        # Another mount namespace could still have it, and two mounts of one image corrupt it.
+        wait_until(f"the loop device of {self.directory} is free", lambda: not run("losetup", "--associated", self.source))
+        if self.bad_server:
+            self.bad_server.kill()
+            self.bad_server.wait()
+            self.bad_server = None
+            wait_until(f"{self.bad_mount} is unmounted", lambda: is_unmounted(self.bad_mount))
+
+    def cut_power(self):
+        """What was not synced is lost."""
+        descriptor = os.open(self.directory, os.O_RDONLY)
+        fcntl.ioctl(descriptor, EXT4_IOC_SHUTDOWN, struct.pack("I", EXT4_GOING_FLAGS_NOLOGFLUSH))
+        os.close(descriptor)
+
+    def break_sector(self, path, offset):
+        """The sector fails with EIO until it is written, or another one breaks. Its bytes never return."""
+        with path.open("rb") as file:  # so that the sector stays this file's
+            os.fdatasync(file.fileno())
+            sector = struct.unpack("I", fcntl.ioctl(file, FIBMAP, struct.pack("I", offset // SECTOR)))[0] * SECTOR
+            if sector == 0:
+                return False
+            with self.source.open("r+b", buffering=0) as device:
+                os.pwrite(device.fileno(), bytes(SECTOR), sector)
+            os.setxattr(self.source, "user.bad", str(sector).encode())
+            os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
+        return True
+
+    @functools.cached_property
+    def node(self):
+        """The file may get a bad sector later."""
+        return json.loads((self.directory / "volume").read_text())["node"]
+
+    def used_bytes(self):
+        space = os.statvfs(self.directory)
+        return (space.f_blocks - space.f_bfree) * space.f_frsize
