@@ -96,7 +96,7 @@ static size_t fill(struct node_settings *s, struct args_option options[OPTIONS_M
         {.name = "encrypt-local", .kind = ARGS_BOOL, .value = &s->encrypts_locally,
          .initial = "false",
          .help = "with TLS, also encrypt the connections of this user's processes\n"
-                 "on this host; false: they use a Unix-domain socket"},
+                 "on this host; by default they are unencrypted"},
         {.name = "stand-by", .kind = ARGS_BOOL, .value = &s->stands_by, .initial = "true",
          .help = "if the node was drained and removed, wait until a repair needs\n"
                  "its data; false: exit unless one needs it now"},

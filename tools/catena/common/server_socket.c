@@ -136,8 +136,10 @@ enum server_search server_socket_ask(struct text *report)
     int fd = open_in(directory, connect_to);
     if (fd >= 0)
         return receive(fd, report);
-    text_append(report, "no catena server answers in %s (CATENA_SERVER): %s", directory,
-                strerror(errno));
+    text_append(
+        report, "no catena server answers in %s (CATENA_SERVER): %s%s", directory, strerror(errno),
+        errno == EACCES ? "; run this as the server's user, or use --masters and --certificate"
+                        : "");
     return SERVER_UNUSABLE;
 }
 
