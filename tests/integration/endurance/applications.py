@@ -89,7 +89,7 @@ class Application(Worker):
     def read_all(self):
         """Between two rounds."""
         first = self.number
-        for self.number in range(first, first + FOLDERS):  # noqa: B020 (it names the folder)
+        for self.number in range(first, first + FOLDERS):
             self.insist(self.read_back)
         self.number = first
 
