@@ -124,20 +124,21 @@ void pl_balance(const struct pl_node *nodes, uint32_t count, uint32_t replicas, 
 
 struct pl_candidate {
     struct pl_node node;
-    uint64_t load;    /* chains that it is a member or joiner of */
-    bool has_data;    /* it has a stale replica of this chain, or a part of one */
-    bool is_complete; /* that replica is complete and intact, so it may need only a catch-up */
-    uint64_t epoch;   /* with `lsn`, the log position of a complete replica; otherwise 0 */
+    uint64_t load;     /* chains that it is a member or joiner of */
+    bool has_data;     /* it has a stale replica of this chain, or a part of one */
+    bool is_complete;  /* that replica is complete and intact */
+    bool may_catch_up; /* and needs only the changes since */
+    uint64_t epoch;    /* with `lsn`, the log position of a complete replica; otherwise 0 */
     uint64_t lsn;
     bool lacks_space; /* the chain would nearly fill its disk */
     bool is_busy;     /* it cannot take a resync now, but will soon */
 };
 
 /* The candidates that are not members, best first: those with space, then fewest shared levels with
- * the members (deepest first), then the newest complete replica, then any data, then least load
- * relative to weight, then spread by (chain, node). Left out are nodes of weight 0, busy ones, and
- * those so much worse than a busy one that the chain should wait for it. ret_ids has room for
- * count. Returns how many. */
+ * the members (deepest first), then one that may catch up, then the newest complete replica, then
+ * any data, then least load relative to weight, then spread by (chain, node). Left out are nodes of
+ * weight 0, busy ones, and those so much worse than a busy one that the chain should wait for it.
+ * ret_ids has room for count. Returns how many. */
 uint32_t pl_rank_candidates(uint32_t chain, const struct pl_candidate *candidates, uint32_t count,
                             const struct pl_node *members, uint32_t members_count,
                             uint32_t *ret_ids);

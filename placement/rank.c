@@ -28,7 +28,7 @@ static int compare_safety(const struct rated *a, const struct rated *b)
 
 static int compare_replicas(const struct pl_candidate *a, const struct pl_candidate *b)
 {
-    int by = order(b->is_complete, a->is_complete);
+    int by = order(b->is_complete + b->may_catch_up, a->is_complete + a->may_catch_up);
     if (by == 0)
         by = order(b->epoch, a->epoch);
     return by != 0 ? by : order(b->lsn, a->lsn);

@@ -150,6 +150,7 @@ enum {
     WIRE_REPORT_UNSPLIT = 16384u, /* the sender's stale replica has missed a split */
     /* With ROTTEN: only because the node has lost files of values, of whichever chains (R62). */
     WIRE_REPORT_UNCHECKED = 32768u,
+    WIRE_REPORT_NEEDS_FULL = 65536u, /* with HOLDS: that replica cannot catch up (R66) */
 };
 
 /* What a BEAT_REPLY says about the masters' history (R152). */

@@ -5,6 +5,7 @@
 #include "chainnode/core/integrity/proof.h"
 #include "chainnode/core/replica/heirs.h"
 #include "chainnode/core/replica/shares.h"
+#include "chainnode/core/resync/catch_up_target.h"
 #include "chainnode/core/resync/structs.h"
 #include "chainnode/core/split/twin.h"
 #include "chainnode/core/state/losses.h"
@@ -24,6 +25,14 @@ static uint32_t loss_flags(const struct cn_chain *chain)
     return !chain->proof.is_rotten && (is_open || chain->lost.found.count > 0)
                ? flags | WIRE_REPORT_CORRUPT
                : flags;
+}
+
+/* A disk that is full now may have room when it joins. */
+static uint32_t holding_flags(const struct cn_core *core, const struct cn_chain *chain)
+{
+    enum wire_resync_reason reason = cn_catch_up_judge(core, chain);
+    bool can_catch_up = reason == WIRE_RESYNC_RETURNED || reason == WIRE_RESYNC_FULL;
+    return WIRE_REPORT_HOLDS | (can_catch_up ? 0U : WIRE_REPORT_NEEDS_FULL);
 }
 
 static uint32_t report_flags(const struct cn_core *core, const struct cn_chain *chain)
@@ -67,7 +76,7 @@ static uint32_t report_flags(const struct cn_core *core, const struct cn_chain *
         flags |= WIRE_REPORT_UNSPLIT;
     if (chain->role == CN_ROLE_NONE && chain->is_complete && !is_partial && chain->is_on_disk &&
         !chain->is_halted)
-        flags |= WIRE_REPORT_HOLDS;
+        flags |= holding_flags(core, chain);
     if (cn_twin_is_whole(core, chain))
         flags |= WIRE_REPORT_TWIN;
     if (chain->role == CN_ROLE_NONE && chain->is_blocked)

@@ -47,10 +47,6 @@ void cm_books_row_changed(struct cm_core *core, uint32_t chain)
         book->short_since_us = 0;
     else if (book->short_since_us == 0)
         book->short_since_us = core->now_us;
-    if (cm_row_has_node(row, book->newcomer))
-        book->newcomer = 0;
-    if (row->joiner.node != 0 && !cm_member_equal(row->joiner, book->returner))
-        book->newcomer = row->joiner.node;
     if (cm_row_has_member(row, book->returner)) {
         struct cm_live *live = cm_live(core, book->returner.node);
         if (live != NULL)

@@ -51,8 +51,6 @@ struct cm_chain_book {
     uint32_t joiner;      /* of the active row, before its newest change; 0: none */
     /* The latest joiner that this leader chose for its stale replica, until that is a member. */
     struct wire_member returner;
-    /* The same for any other joiner. A replica that has never served cannot catch up (R66). */
-    uint32_t newcomer;
     struct cm_seen seen[CM_SEEN];
     struct cm_chain_jobs jobs;
 };

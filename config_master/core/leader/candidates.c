@@ -341,13 +341,12 @@ uint32_t cm_candidates_among(struct cm_core *core, const struct plan_row *row,
         bool is_complete = is_intact && !(is_busy && has_stalled(core, row, node, arrival_us));
         struct origin position =
             is_complete ? cm_rescue_position(core, node, row->chain) : (struct origin){0};
-        /* Among complete replicas, has_data only decides between equal positions. */
-        bool yields = is_complete && node->id == core->books[row->chain].newcomer;
         candidates[candidates_count++] = (struct pl_candidate){
             .node = cm_topology_node(core, node),
             .load = live->load,
-            .has_data = cm_rescue_has_data(core, node->id, row->chain) && !yields,
+            .has_data = cm_rescue_has_data(core, node->id, row->chain),
             .is_complete = is_complete,
+            .may_catch_up = is_complete && cm_rescue_may_catch_up(core, node->id, row->chain),
             .epoch = position.epoch,
             .lsn = position.lsn,
             .lacks_space = lacks_space(core, row->chain, live) || cm_space_is_full(core, node->id),

@@ -16,6 +16,7 @@ struct stale_copy {
     bool is_blocked;
     bool is_on_disk;
     bool is_unsplit;
+    bool needs_full;
     uint64_t spare_epoch; /* in which the head needs no record of it (R144); 0: none */
 };
 
@@ -60,6 +61,7 @@ static bool note_report(struct cm_core *core, const struct wire_heartbeat *beat,
                                 .is_blocked = is_blocked,
                                 .is_on_disk = is_on_disk,
                                 .is_unsplit = (report->flags & WIRE_REPORT_UNSPLIT) != 0,
+                                .needs_full = (report->flags & WIRE_REPORT_NEEDS_FULL) != 0,
                                 .spare_epoch = spare_epoch};
     (void)map_put(&core->stale_copies, key, copy);
     return is_blocked != was_blocked;
@@ -140,6 +142,11 @@ bool cm_rescue_is_intact(const struct cm_core *core, uint32_t node, uint32_t cha
 {
     const struct stale_copy *copy = copy_on(core, node, chain);
     return copy != NULL && copy->is_intact;
+}
+
+bool cm_rescue_may_catch_up(const struct cm_core *core, uint32_t node, uint32_t chain)
+{
+    return cm_rescue_is_intact(core, node, chain) && !copy_on(core, node, chain)->needs_full;
 }
 
 bool cm_rescue_may_donate(const struct cm_core *core, uint32_t node, uint32_t chain)

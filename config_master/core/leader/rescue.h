@@ -26,6 +26,8 @@ bool cm_rescue_has_data(const struct cm_core *core, uint32_t node, uint32_t chai
 bool cm_rescue_is_intact(const struct cm_core *core, uint32_t node, uint32_t chain);
 /* The node has a stale copy of the chain that its head has not called spare (R144). */
 bool cm_rescue_may_donate(const struct cm_core *core, uint32_t node, uint32_t chain);
+/* It is intact, and the node knows of nothing that prevents a catch-up (R66). */
+bool cm_rescue_may_catch_up(const struct cm_core *core, uint32_t node, uint32_t chain);
 /* The node's stale copy of the chain also has keys of chains that were split off it. */
 bool cm_rescue_is_unsplit(const struct cm_core *core, uint32_t node, uint32_t chain);
 /* Alarms: a few sentences, however many nodes and chains are concerned. */

@@ -204,13 +204,16 @@ START_TEST(nodes_that_return_long_before_the_last_replica_copy_nothing)
 }
 END_TEST
 
-START_TEST(the_newest_replica_joins_first)
+/* Of the nodes 1 and 2, the newer replica has these flags. */
+static void expect_joiners(uint32_t flags, bool are_newer)
 {
     start("abc");
-    for (uint32_t chain = 0; chain < CHAINS; chain++)
+    for (uint32_t chain = 0; chain < CHAINS; chain++) {
         for (uint32_t id = 1; id <= 3; id++)
             world_node(&world, id)->applied[chain] = world_node(&world, id)->committed[chain] =
                 id == 3 ? 9 : 5 + (id + chain) % 2;
+        world_node(&world, 1 + chain % 2)->losses[chain] = flags;
+    }
     stop_host('a');
     stop_host('b');
     world_run(&world, 10 * SECOND_US);
@@ -221,10 +224,16 @@ START_TEST(the_newest_replica_joins_first)
     for (uint32_t chain = 0; chain < CHAINS; chain++) {
         uint32_t joiner = world_row(&world, chain)->joiner.node;
         joiners += joiner != 0;
-        ck_assert(joiner == 0 || (joiner + chain) % 2 == 1);
+        ck_assert(joiner == 0 || (joiner + chain) % 2 == are_newer);
     }
     ck_assert_uint_gt(joiners, 0);
     world_release(&world);
+}
+
+START_TEST(the_newest_replica_that_can_catch_up_joins_first)
+{
+    expect_joiners(0, true);
+    expect_joiners(WIRE_REPORT_NEEDS_FULL, false);
 }
 END_TEST
 
@@ -235,4 +244,4 @@ SUITE_MAIN("cm_returns", two_of_three_hosts_return_and_copy_nothing,
            a_full_resync_gives_way_to_a_host_that_returns,
            a_host_that_returns_need_not_wait_for_one_that_a_new_leader_guesses,
            nodes_that_return_long_before_the_last_replica_copy_nothing,
-           the_newest_replica_joins_first)
+           the_newest_replica_that_can_catch_up_joins_first)
