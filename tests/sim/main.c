@@ -163,7 +163,7 @@ static bool bring_coding_to_rest(struct world *world)
     if (is_quiet(world) && coding_is_at_rest(world, &missing))
         return true;
     coding_drop_unfit_policies(world);
-    coding_remove_nodes_again(world);
+    coding_remove_donors(world);
     (void)give_up_lost_data(world);
     return false;
 }

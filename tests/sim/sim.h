@@ -267,9 +267,10 @@ struct sim_process {
     uint64_t clock_base_us;  /* world's time at which ... */
     uint64_t clock_local_us; /* ... the local clock showed this */
     uint64_t ran_at_us;
-    uint32_t ran_there;  /* times at the same moment */
-    bool is_retired;     /* does not come back when the faults end */
-    bool is_donor;       /* it is retired, and runs all the same (fault_donors.c) */
+    uint32_t ran_there; /* times at the same moment */
+    bool is_retired;    /* does not come back when the faults end */
+    bool is_donor;      /* it is retired, and runs all the same (fault_donors.c) */
+    bool was_donor;
     bool is_standing_by; /* the masters have told this donor to */
     bool is_held;        /* an event keeps it down, until fault_release() */
     bool doomed;         /* dies before it does anything else */

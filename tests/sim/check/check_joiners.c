@@ -55,13 +55,14 @@ void joiners_note_resync(void *context, uint32_t chain, uint32_t source,
 }
 
 /* The position of the node's complete stale replica; none if it has no such replica. It can catch
- * up if the node would ask for that, and the masters have acknowledged its report. */
-static struct origin replica_on(struct world *world, const struct cm_node *node, uint32_t number,
-                                bool *ret_can_catch_up)
+ * up if the node would ask for that, and the masters have acknowledged its report. A node that has
+ * not heard of the chain's latest restart cannot tell. */
+static struct origin replica_on(struct world *world, const struct cm_node *node,
+                                const struct plan_row *row, bool *ret_can_catch_up)
 {
     const struct sim_process *process = process_find(world, SIM_NODE, node->id);
     const struct cn_core *core = process->is_up ? sim_node_core(process) : NULL;
-    const struct cn_chain *chain = core == NULL ? NULL : cn_chain_get(core, number);
+    const struct cn_chain *chain = core == NULL ? NULL : cn_chain_get(core, row->chain);
     if (chain == NULL || !cn_chain_has_report(chain) ||
         process->hello.incarnation != node->incarnation)
         return (struct origin){0};
@@ -69,7 +70,9 @@ static struct origin replica_on(struct world *world, const struct cm_node *node,
     cn_chain_report(core, chain, &report);
     if ((report.flags & (WIRE_REPORT_HOLDS | WIRE_REPORT_BLOCKED)) != WIRE_REPORT_HOLDS)
         return (struct origin){0};
-    *ret_can_catch_up = chain->report_version == chain->report_acked &&
+    uint64_t restart = row->restarts_count == 0 ? 0 : row->restarts[row->restarts_count - 1].epoch;
+    *ret_can_catch_up = cn_restart_epoch(chain) == restart &&
+                        chain->report_version == chain->report_acked &&
                         cn_catch_up_judge(core, chain) == WIRE_RESYNC_RETURNED;
     return report.applied;
 }
@@ -116,7 +119,7 @@ static void look(struct world *world, struct cm_core *core, const struct plan_ro
                        live->incarnation == node->incarnation;
         bool is_usable = false;
         struct origin position =
-            is_live ? replica_on(world, node, row->chain, &is_usable) : (struct origin){0};
+            is_live ? replica_on(world, node, row, &is_usable) : (struct origin){0};
         is_usable = is_usable && position.lsn != 0 &&
                     !excused(EXCUSE_JOINER_UNFIT, is_excused(core, row, node, live));
         if (is_choice) {

@@ -77,7 +77,6 @@
     X(BLANK_MASTER)                                                                                \
     X(LATE_DRAIN)                                                                                  \
     X(LATE_REMOVAL)                                                                                \
-    X(REMOVED_AGAIN)                                                                               \
     X(UNFIT_SHAPE)
 
 #define EXCUSE_ENUMERATOR(name) EXCUSE_##name,

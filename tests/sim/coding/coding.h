@@ -16,9 +16,9 @@ void coding_operator_begin(struct world *world);
 void coding_end_grace(struct world *world);
 /* Switches coding off where the hosts have changed so that the shape no longer fits. */
 void coding_drop_unfit_policies(struct world *world);
-/* A late registration can bring a removed node back into the map, although it is gone for good.
- * Its groups would wait for `replace-after` (R111), which may outlast the world. */
-void coding_remove_nodes_again(struct world *world);
+/* Removes the donors that the masters have admitted (R148). Fails if any other removed node is
+ * listed. */
+void coding_remove_donors(struct world *world);
 /* Switches coding off for every bucket that has a policy. */
 void coding_switch_off(struct world *world);
 bool coding_is_off(struct world *world);

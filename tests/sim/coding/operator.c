@@ -131,15 +131,17 @@ void coding_drop_unfit_policies(struct world *world)
     }
 }
 
-void coding_remove_nodes_again(struct world *world)
+void coding_remove_donors(struct world *world)
 {
     const struct cm_state *state = verify_leader_state(world);
     for (uint32_t id = 1; state != NULL && id <= world->options.nodes; id++) {
-        bool was_removed = process_find(world, SIM_NODE, id)->is_retired &&
-                           (faults.nodes.node != id || faults.nodes.stage == CHORE_IDLE);
+        const struct sim_process *node = process_find(world, SIM_NODE, id);
+        bool was_removed =
+            node->is_retired && (faults.nodes.node != id || faults.nodes.stage == CHORE_IDLE);
         if (!was_removed || cm_state_node(state, id) == NULL)
             continue;
-        excuse_use(EXCUSE_REMOVED_AGAIN);
+        if (!node->was_donor)
+            world_fail(world, "node %u is listed after its removal", id);
         world_trace(world, "operator: node %u is removed again", id);
         events_submit(
             (struct cl_submit){.kind = CL_OP_ADMIN, .admin_op = WIRE_ADMIN_NODE_REMOVE, .a = id},

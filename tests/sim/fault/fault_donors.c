@@ -31,7 +31,7 @@ bool fault_donor_returns(struct sim_process *node)
     if (!has_donors(world))
         return false;
     world_trace(world, "operator: %s starts on its removed disk", node->name);
-    node->is_donor = true;
+    node->is_donor = node->was_donor = true;
     fault_release(node);
     world_plan(world, TRY_US, destroy_other_copies, node, TRIES);
     return true;
