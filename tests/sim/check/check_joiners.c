@@ -18,7 +18,7 @@
 #include "tests/sim/check/excuses.h"
 #include "tests/sim/ledger.h"
 
-/* A node that returns during a full resync has replaced it within this time. */
+/* A node that returns during a full resync has replaced it within this time, if the tail runs. */
 enum { REPLACED_US = 3000000, LOOK_US = 100000 };
 
 /* The repair of one chain under one leader. */
@@ -112,6 +112,8 @@ static void look(struct world *world, struct cm_core *core, const struct plan_ro
 {
     struct repair *repair = &repairs[row->chain];
     repair->looked_us = world->now_us;
+    bool has_source =
+        process_find(world, SIM_NODE, row->members[row->members_count - 1].node)->is_up;
     for (uint32_t id = 1; id <= world->options.nodes; id++) {
         const struct cm_node *node = cm_state_node(core->state, id);
         const struct cm_live *live = cm_live(core, id);
@@ -126,7 +128,7 @@ static void look(struct world *world, struct cm_core *core, const struct plan_ro
             repair->at_choice[id] = position;
             repair->was_usable[id] = is_usable;
         }
-        if (!is_usable)
+        if (!is_usable || !has_source)
             repair->usable_us[id] = 0;
         else if (repair->usable_us[id] == 0)
             repair->usable_us[id] = world->now_us;
