@@ -9,6 +9,7 @@
 #include "chainnode/core/format/rows_multi.h"
 #include "chainnode/core/format/rows_version.h"
 #include "chainnode/core/format/set_aside_stored.h"
+#include "chainnode/core/replica/lineage.h"
 #include "chainnode/core/state/rows_log.h"
 #include "tests/sim/check/excuses.h"
 #include "tests/sim/check/restarts.h"
@@ -244,6 +245,21 @@ static bool has_row_in_log(struct survey *survey, uint32_t id, uint32_t chain,
                    origin_compare(own, position_on(survey, foremost(survey, chain), chain)) < 0);
 }
 
+/* R187: a node that has missed the split has the child's rows in its replica of the parent. */
+static bool has_row_unsplit(struct survey *survey, uint32_t id, uint32_t chain,
+                            const struct row *row)
+{
+    struct kv kv = disk_of(survey, id);
+    for (uint32_t older = 0; older < chain && id != survey->node->id; older++) {
+        struct cn_lineage lineage;
+        (void)cn_lineage_read(&kv, older, &lineage);
+        if (lineage.is_known && orders_ancestor(chain, lineage.splits) == older &&
+            !origin_is_none(position_on(survey, id, older)) && has_row(survey, id, older, row))
+            return true;
+    }
+    return false;
+}
+
 /* The set of the nodes that have the row or are excused. The one that deletes may serve a child. */
 static uint32_t find_copies(struct survey *survey, const struct order *order, uint32_t chain,
                             const struct row *row)
@@ -252,8 +268,9 @@ static uint32_t find_copies(struct survey *survey, const struct order *order, ui
     for (uint32_t id = 1; id <= survey->node->world->options.nodes; id++) {
         if (id == survey->node->id && chain == bytes_get_u32(row->key.data))
             continue;
-        bool is_there = counts(survey, id) &&
-                        (has_row(survey, id, chain, row) || has_row_in_log(survey, id, chain, row));
+        bool is_there = counts(survey, id) && (has_row(survey, id, chain, row) ||
+                                               has_row_in_log(survey, id, chain, row) ||
+                                               has_row_unsplit(survey, id, chain, row));
         if (is_there || losses_excuse(order, node_with(survey, id), row->family, row->key))
             holders |= 1U << id;
     }
