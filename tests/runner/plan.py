@@ -231,7 +231,7 @@ PARTS = {
         Step("libFuzzer and slow style checks", "release", "-R ^(libfuzzer|style_lint_analyzer|style_headers_alone)$", alone),
     ], [some(20, CLANG), named("style_headers_alone", none_wait)]),
     "planted-1": planted(1, "planted_quick", "long_parts"),
-    "planted-2": planted(2, "planted_model_.*"),
+    "planted-2": planted(2, "planted_(model|sim)_.*"),
     "planted-3": planted(3),
     "planted-chaos": Part(45, "catena-chaos has to notice bugs that are planted in real processes", [
         Step("planted bugs in real processes", "planted", "-R ^planted_chaos_all_", all_three),

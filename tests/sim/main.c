@@ -536,6 +536,7 @@ static int usage(void)
         "     --coding: buckets are erasure-coded in every world\n"
         "     --large 4+2|8+2|12+4: every world has the hosts and disks for that shape\n"
         "     --donors: removed disks return in every world that drains a node\n"
+        "     --old-copies: a retired replica has the last intact copy of a chunk, if one can\n"
         "     --topic retention|history|locks|appends|imports|transactions: that workload\n"
         "       in every world\n"
         "     --ledger FILE: append what was hit by what\n"
@@ -637,6 +638,8 @@ int main(int argc, char **argv)
             wanted.coding_width = 1;
         else if (strcmp(argv[i], "--donors") == 0)
             wanted.donors = true;
+        else if (strcmp(argv[i], "--old-copies") == 0)
+            wanted.old_copies = true;
         else if (strcmp(argv[i], "--large") == 0 && is_large_shape(value))
             wanted.shape = argv[++i];
         else if (strcmp(argv[i], "--readers") == 0)

@@ -113,6 +113,7 @@ struct sim_options choose_options(const struct sim_options *wanted, uint64_t see
     options.is_mute = wanted->is_mute;
     options.drains = wanted->drains;
     options.donors = wanted->donors;
+    options.old_copies = wanted->old_copies;
     options.stops = wanted->stops;
     options.splits = wanted->splits;
     options.versions = wanted->versions || (seed % 3 == 1 && !is_regression(seed));
@@ -124,7 +125,7 @@ struct sim_options choose_options(const struct sim_options *wanted, uint64_t see
     options.short_history = options.topic != NULL && seed % 23 < 10;
     options.snapshots = wanted->snapshots || has_snapshots(seed);
     options.events = wanted->events;
-    if (wanted->events == 0 && seed % 29 < 9 && !is_regression(seed))
+    if (wanted->events == 0 && seed % 29 < 9 && !is_regression(seed) && !wanted->old_copies)
         options.events = COVERAGE_ALL_EVENTS;
     options.corrupt_records = wanted->corrupt_records;
     options.masters = options.founders + (uint32_t)(seed / 5 % 2);

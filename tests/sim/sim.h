@@ -77,6 +77,7 @@ struct sim_options {
     bool versions;         /* D47: a bucket keeps versions */
     bool alone;            /* R52: no master reaches a client, whatever the seed says */
     bool hosts;            /* R71, R72: nodes share hosts and have unequal disks (hosts.h) */
+    bool old_copies;       /* R146: a retired replica has the last intact copy of a chunk */
     bool donors;           /* R148: removed disks return, whatever the seed says */
     bool narrow;           /* links are narrow now and then (bandwidth.c) */
     bool overload;         /* they always are, and there is no other fault */

@@ -370,24 +370,21 @@ static bool is_steady(struct world *world, const struct cm_chain *chain)
     return true;
 }
 
-bool corruption_spare_only(const struct sim_process *donor)
+bool corruption_spare_only(const struct sim_process *keeper, uint32_t chain)
 {
-    struct world *world = donor->world;
+    struct world *world = keeper->world;
     const struct cm_state *state = verify_leader_state(world);
-    for (uint32_t c = 0; c < state->chain_count && state->chains_wanted == 0; c++) {
-        const struct piece *piece =
-            is_steady(world, &state->chains[c])
-                ? pick_piece(world, &state->chains[c].active, CN_FAMILY_CHUNKS, donor->id)
-                : NULL;
-        if (piece == NULL)
-            continue;
-        world_trace(world, "event: only the removed %s keeps a chunk", donor->name);
-        for (uint32_t id = 1; id <= world->options.nodes; id++)
-            if (id != donor->id)
-                do_harm(world, piece, id, c);
-        return true;
-    }
-    return false;
+    if (state->chains_wanted != 0 || !is_steady(world, &state->chains[chain]))
+        return false;
+    const struct piece *piece =
+        pick_piece(world, &state->chains[chain].active, CN_FAMILY_CHUNKS, keeper->id);
+    if (piece == NULL)
+        return false;
+    world_trace(world, "event: only the old copy on %s keeps a chunk", keeper->name);
+    for (uint32_t id = 1; id <= world->options.nodes; id++)
+        if (id != keeper->id)
+            do_harm(world, piece, id, chain);
+    return true;
 }
 
 bool corruption_has_struck(void)

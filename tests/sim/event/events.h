@@ -73,9 +73,9 @@ bool corruption_is_present(struct world *world);
 bool corruption_has_missing_chunks(struct world *world);
 /* The node's disk has a corrupt record. */
 bool corruption_is_on(struct world *world, uint32_t node);
-/* Destroys a chunk of the archive on every disk but this one. False: it has none that will do. The
- * masters have a leader. */
-bool corruption_spare_only(const struct sim_process *donor);
+/* Destroys one of the archive's chunks in the chain on every disk but this one. False: it has none
+ * that will do. The masters have a leader. */
+bool corruption_spare_only(const struct sim_process *keeper, uint32_t chain);
 bool corruption_has_struck(void);
 /* Every running node scrubs all its chains once. */
 void corruption_scrub_all(struct world *world);

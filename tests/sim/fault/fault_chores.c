@@ -441,7 +441,8 @@ static void cancel_late_drains(struct world *world, void *subject, uint64_t numb
 void fault_drains_begin(struct world *world)
 {
     static const bool drains[11] = {[0] = true, [4] = true, [7] = true, [9] = true};
-    if (world->options.drains || drains[world->options.seed % ARRAY_COUNT(drains)])
+    if (world->options.drains ||
+        (drains[world->options.seed % ARRAY_COUNT(drains)] && !world->options.old_copies))
         drain_next(world, NULL, 0);
     world_plan(world, world->options.duration_us, cancel_late_drains, NULL, 0);
 }

@@ -11,10 +11,14 @@ static void destroy_other_copies(struct world *world, void *subject, uint64_t tr
     struct sim_process *donor = subject;
     if (!donor->is_donor || tries == 0 || faults.is_over)
         return;
-    if (donor->is_standing_by && verify_is_whole(world) && corruption_spare_only(donor))
-        corruption_scrub_all(world);
-    else
-        world_plan(world, TRY_US, destroy_other_copies, donor, tries - 1);
+    bool is_ready = donor->is_standing_by && verify_is_whole(world);
+    for (uint32_t chain = 0; is_ready && chain < verify_leader_state(world)->chain_count; chain++) {
+        if (corruption_spare_only(donor, chain)) {
+            corruption_scrub_all(world);
+            return;
+        }
+    }
+    world_plan(world, TRY_US, destroy_other_copies, donor, tries - 1);
 }
 
 /* Restored masters do not know the disks that were removed, and older levels admit none. */

@@ -82,7 +82,7 @@ static void next_fault(struct world *world, void *subject, uint64_t number)
     if (faults.world != world || faults.is_over)
         return;
     uint64_t kind = world_draw(world, 0, LEDGER_FAULTS - 1);
-    if (faults.is_enabled[kind] && !events_hold_faults())
+    if (faults.is_enabled[kind] && !faults.is_held && !events_hold_faults())
         actions[kind](world);
     world_plan(world, world_draw(world, faults.pause_min_us, faults.pause_max_us), next_fault, NULL,
                0);
@@ -111,6 +111,7 @@ void faults_begin(struct world *world)
     rule_out_faults(world);
     faults.pause_min_us = 20000;
     faults.pause_max_us = world_draw(world, 100000, 1500000);
+    fault_old_copies_begin(world);
     next_fault(world, NULL, 0);
     fault_drains_begin(world);
     fault_stops_begin(world);

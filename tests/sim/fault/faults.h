@@ -38,6 +38,7 @@ struct chore {
 struct faults {
     struct world *world;
     bool is_over;
+    bool is_held; /* no random fault begins (fault_old_copies.c) */
     bool is_enabled[LEDGER_FAULTS];
     uint64_t pause_min_us; /* between two faults */
     uint64_t pause_max_us;
@@ -117,6 +118,9 @@ void fault_chores_end(struct world *world);
 bool fault_donor_returns(struct sim_process *node);
 /* The cluster is quiet. */
 void fault_donors_leave(struct world *world);
+
+/* fault_old_copies.c */
+void fault_old_copies_begin(struct world *world);
 
 /* fault_reboots.c */
 void fault_reboots_begin(struct world *world);

@@ -414,7 +414,8 @@ static void create_bucket(struct world *world, void *subject, uint64_t number)
 
 void archive_begin(struct world *world)
 {
-    if (world->options.events == 0 && world->options.coding_width == 0)
+    if (world->options.events == 0 && world->options.coding_width == 0 &&
+        !world->options.old_copies)
         return;
     archive.world = world;
     archive.is_running = true;
