@@ -128,6 +128,21 @@ def check_newcomer(site, target):
     assert files_in(target) == {"name": b"old", "dir/name": b"old"}
 
 
+def check_racing_sidecars(site, target):
+    """Of two names that are in flight together, the one that is refused neither takes the other's sidecar nor leaves its own."""
+    bare = [f"{number}x" for number in range(0, 80, 2)]
+    keys = [f"{number}{letter}" for number in range(80) for letter in "Xx"]
+    bucket = make_bucket(site, {key: key.encode() for key in keys if key not in bare})
+    site.must("txn", *(word for key in bare for word in ("set", f"{bucket}/{key}", key)))
+    done = site.catena("cp", "-r", "--sidecar", f"catena:{bucket}", target)
+    files = files_in(target)
+    for key in keys:
+        if f"{target}/{key}: " not in done.stderr and f"{target}/{key}.catena-meta: " not in done.stderr:
+            sidecar = Path(f"{target}/{key}.catena-meta")
+            assert files[key] == key.encode(), key
+            assert not sidecar.exists() if key in bare else key.encode().hex() in sidecar.read_text(), key
+
+
 def check_several_sources(site, source, target):
     target.mkdir()
     done = site.catena("cp", "-r", *(f"catena:{source}/{name}" for name in ("report.txt", "Report.txt", "docs", "Docs")), target)
@@ -209,6 +224,7 @@ def main():
             print(f"{name}: of {len(MESSY)} files, {counts} came back by cp and sync, and the others were named in errors", flush=True)
             check_renames(site, top / "renames", name != "NTFS")
             check_newcomer(site, top / "newcomer")
+            check_racing_sidecars(site, top / "racing")
             check_several_sources(site, source, top / "several")
             check_single_objects(site, top / "single")
             check_coarse_times(site, top / "times")

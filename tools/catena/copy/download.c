@@ -44,7 +44,7 @@ bool download_special(struct keep *keep, const struct local_place *place,
     }
     char *target = cli_format("%.*s", (int)bytes.length, (const char *)bytes.data);
     /* Such a file has no attributes, so the sidecar of an earlier one goes. */
-    bool is_good = keep_write(keep, -1, place, slice_of(NULL, 0), 0, ret_error) &&
+    bool is_good = keep_write(keep, -1, place, slice_of(NULL, 0), 0, &(ino_t){0}, ret_error) &&
                    local_special_make(place, wanted.mode, target, keep->preserves ? &wanted : NULL,
                                       &why, ret_error);
     free(target);
@@ -58,9 +58,10 @@ bool download_finish(struct keep *keep, struct local_file *file, const struct lo
                      bool sync_directory, char **ret_error)
 {
     int why = 0;
+    ino_t sidecar = 0;
     if (keep != NULL && file->temp != NULL) {
         if (!keep_write(keep, file->fd, place, slice_of(info->meta, info->meta_length), checksum,
-                        ret_error)) {
+                        &sidecar, ret_error)) {
             local_file_discard(file);
             return false;
         }
@@ -71,11 +72,9 @@ bool download_finish(struct keep *keep, struct local_file *file, const struct lo
     }
     if (!local_file_commit(file, sync_directory, ret_error)) {
         why = errno;
-        char *ignored = NULL;
         /* Another key has taken the name meanwhile, and its file must not get this sidecar. */
-        if (why == EEXIST && keep != NULL && keep->is_sidecar)
-            (void)keep_write(keep, -1, place, slice_of(NULL, 0), 0, &ignored);
-        free(ignored);
+        if (why == EEXIST && sidecar != 0)
+            keep_withdraw(place, sidecar);
         errno = why;
         return false;
     }

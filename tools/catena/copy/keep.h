@@ -40,7 +40,9 @@ void keep_init(struct keep *keep, bool is_sidecar);
 /* To a file that is open, complete and not yet at its place; checksum: of its bytes. False:
  * *ret_error is a sentence (free it); only a sidecar or the key of an encrypted object can fail. */
 bool keep_write(struct keep *keep, int fd, const struct local_place *place, struct slice meta,
-                uint64_t checksum, char **ret_error);
+                uint64_t checksum, ino_t *ret_sidecar, char **ret_error);
+/* Removes that sidecar, unless the one of another key has replaced it. */
+void keep_withdraw(const struct local_place *place, ino_t sidecar);
 /* *ret_kept is all zeros before. False: as above. */
 bool keep_read(const struct keep *keep, int fd, const char *path, struct kept *ret_kept,
                char **ret_error);
