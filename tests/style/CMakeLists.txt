@@ -12,7 +12,8 @@ add_test(NAME style_options
 set_tests_properties(style_options PROPERTIES LABELS style TIMEOUT 300)
 
 add_test(NAME style_reference COMMAND ${CMAKE_SOURCE_DIR}/tools/reference/generate.py --check)
-set_tests_properties(style_reference PROPERTIES LABELS style TIMEOUT 300)
+add_test(NAME style_chart COMMAND ${CMAKE_SOURCE_DIR}/tools/reference/chart.py --check)
+set_tests_properties(style_reference style_chart PROPERTIES LABELS style TIMEOUT 300)
 
 # The pages describe all programs, so they can only be compared if all are built.
 if(FUSE_FOUND)
