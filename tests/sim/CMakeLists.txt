@@ -189,9 +189,9 @@ add_test(NAME sim_kept_600000045 COMMAND catena-sim --seed 600000045)
 set_tests_properties(sim_kept_600000045 PROPERTIES TIMEOUT 120 LABELS sim)
 # The target of a move is cancelled for a node that has returned. It has just reported a complete copy; or it has a stale
 # replica, and is needed after all. A restart from an incomplete replica leaves a transaction record beyond the log.
-# In 7240000284 a node with an outdated replica has not heard of the restart yet. In 7240006556 a node returns while the tail
-# is dead. In 7240007740 a replica dies just before a split, and a stale one is deleted just after it.
-foreach(seed 7000000655 7000105049 7200005779 7240000284 7240006556 7240007740)
+# In 7240000284 a node with an outdated replica has not heard of the restart yet, and in 7240004978 of the split. In 7240006556
+# a node returns while the tail is dead. In 7240007740 a replica dies just before a split, and a stale one is deleted just after it.
+foreach(seed 7000000655 7000105049 7200005779 7240000284 7240004978 7240006556 7240007740)
   add_test(NAME sim_seed_${seed} COMMAND catena-sim --seed ${seed} --events restart-from,split --splits)
   set_tests_properties(sim_seed_${seed} PROPERTIES TIMEOUT 120 LABELS sim)
 endforeach()

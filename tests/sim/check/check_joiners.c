@@ -56,7 +56,7 @@ void joiners_note_resync(void *context, uint32_t chain, uint32_t source,
 
 /* The position of the node's complete stale replica; none if it has no such replica. It can catch
  * up if the node would ask for that, and the masters have acknowledged its report. A node that has
- * not heard of the chain's latest restart cannot tell. */
+ * not heard of the split that made the chain, or of its latest restart, cannot tell. */
 static struct origin replica_on(struct world *world, const struct cm_node *node,
                                 const struct plan_row *row, bool *ret_can_catch_up)
 {
@@ -71,7 +71,7 @@ static struct origin replica_on(struct world *world, const struct cm_node *node,
     if ((report.flags & (WIRE_REPORT_HOLDS | WIRE_REPORT_BLOCKED)) != WIRE_REPORT_HOLDS)
         return (struct origin){0};
     uint64_t restart = row->restarts_count == 0 ? 0 : row->restarts[row->restarts_count - 1].epoch;
-    *ret_can_catch_up = cn_restart_epoch(chain) == restart &&
+    *ret_can_catch_up = chain->row.epoch != 0 && cn_restart_epoch(chain) == restart &&
                         chain->report_version == chain->report_acked &&
                         cn_catch_up_judge(core, chain) == WIRE_RESYNC_RETURNED;
     return report.applied;
