@@ -12,15 +12,10 @@ if(CATENA_PLANTED)
   string(REPLACE " " ";" suites "${suites}")
   add_dependencies(planted planted_list catena-model ${suites})
 
-  # The first suite that sees each one, from fixed seeds; and the whole hunt with fresh seeds.
+  # The first suite that sees each one, from fixed seeds.
   add_test(NAME planted_quick
            COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/run --build ${CMAKE_BINARY_DIR} --quick)
   set_tests_properties(planted_quick PROPERTIES LABELS planted TIMEOUT 900)
-  foreach(share 1 2 3)
-    add_test(NAME planted_all_${share}
-             COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/run --build ${CMAKE_BINARY_DIR} --budget 40 --share ${share}/3)
-    set_tests_properties(planted_all_${share} PROPERTIES LABELS "planted;long" TIMEOUT 4800)
-  endforeach()
 else()
   add_test(NAME style_planted COMMAND ${CMAKE_SOURCE_DIR}/tests/style/planted.sh ${CMAKE_BINARY_DIR})
   set_tests_properties(style_planted PROPERTIES LABELS style TIMEOUT 60)

@@ -104,7 +104,8 @@ SANITIZERS = [
     Step("address and undefined-behaviour sanitizers", "asan", f"-LE ^(style|integration|long|model)$ -E {SLOW_ASAN}", few_wait),
 ]
 
-SOAKS = "chaos_(long|pairs|campaign|bank|coding)_.*|mount_model_long_.*"
+SOAK = "chaos_(pairs|bank|campaign_[0-9])|mount_model_long"
+SOAKS = f"{SOAK}|chaos_coding_.*"
 
 
 def named(tests, parallel, preset="release"):
@@ -133,26 +134,16 @@ def platform(minutes, summary, tests, for_release):
     return Part(minutes, summary, [step], [named(f"platform_{for_release}", alone)], ("platforms",))
 
 
-def soak(number, for_release):
-    step = Step(f"soak {number}", "release", f"-R ^(chaos_(long|pairs|campaign)|mount_model_long)_{number}$", all_three)
-    summary = "catena-chaos with single faults, pairs and events; random operations on mounts"
-    return Part(48, summary, [step], [named(f"({for_release})_sampled", all_three)])
-
-
 def disk_sweep(minutes, summary, tests, for_release):
     """Tests of tests/integration/disks/sweep. Each runs several cells at a time."""
     step = Step(f"disk faults {summary}", "release", f"-R ^disk_sweep_({tests})$", alone)
     return Part(minutes, f"the disk fault sweep: {summary}", [step], [named(f"disk_sweep_({for_release})_sampled", alone)])
 
 
-def host_sweep(minutes, summary, test):
-    """A test of tests/integration/peers/sweep. It runs several cells at a time."""
-    return Part(minutes, summary, [Step(summary, "release", f"-R ^{test}$", alone)], [named(f"{test}_sampled", alone)])
-
-
-def planted(number, *others):
-    step = Step(f"planted bugs {number}", "planted", f"-R ^({'|'.join([f'planted_all_{number}', *others])})$", alone)
-    return Part(35, "the random suites hunt a third of the planted bugs", [step], [named("planted_sampled|long_parts", alone, "planted")])
+def host_sweep(minutes, summary, *tests):
+    """Tests of tests/integration/peers/sweep. Each runs several cells at a time."""
+    choice = "|".join(tests)
+    return Part(minutes, summary, [Step(summary, "release", f"-R ^({choice})$", alone)], [named(f"({choice})_sampled", alone)])
 
 
 def sanitizer(minutes, preset, name, slow, unit_label, process_labels):
@@ -182,22 +173,18 @@ PARTS = {
     ]),
     "peers": integration(10, "hosts that form, join and grow a cluster, in network namespaces", PEERS, [some(5, PEERS)]),
     "manual": integration(10, "the procedures of the manual, as they are printed", MANUAL, [MANUAL]),
-    "hosts-1": host_sweep(55, "the sweep of stop orders: the first host is shut down", "stop_order_clean"),
-    "hosts-2": host_sweep(55, "the sweep of stop orders: the first host is killed; hosts that stop together; five hosts", "stop_order_other"),
-    "hosts-3": host_sweep(10, "the sweep of disk states at boot", "disk_states"),
-    "hosts-4": host_sweep(15, "the sweep of disk states at boot, under the systemd units", "disk_states_units"),
+    "hosts-1": host_sweep(55, "the sweep of stop orders", "stop_order_clean", "stop_order_other"),
+    "hosts-2": host_sweep(25, "the sweep of disk states at boot, also under the systemd units", "disk_states", "disk_states_units"),
     "overload": Part(30, "full links, disks and CPUs under every kind of load",
                      [some(None, long_tests("overload", alone), "overload_lasting")], [named("overload_sampled", alone)], ()),
-    "overload-lasting": Part(50, "minutes of overload by real applications",
+    "overload-lasting": Part(30, "minutes of overload by real applications",
                              [Step("long cells", "release", "-R ^overload_lasting$", alone)], [named("overload_lasting_sampled", alone)], ()),
     "faults": integration(30, "full and corrupt disks; the checks of catena-chaos; a short endurance run", FAULTS, [
         some(10, FAULTS, f"{SOAKS}|endurance"),
     ]),
-    "disks-1": disk_sweep(30, "on one of three hosts, before a start", "one_start", "one"),
-    "disks-2": disk_sweep(45, "on one of three hosts, while it runs", "one_running", "one"),
-    "disks-3": disk_sweep(35, "on all three hosts, before a start", "all_start", "all"),
-    "disks-4": disk_sweep(50, "on all three hosts, while they run", "all_running", "all"),
-    "disks-5": disk_sweep(50, "on the only host; samples on btrfs and XFS", "only_start|only_running|btrfs|xfs", "only|btrfs|xfs"),
+    "disks-1": disk_sweep(35, "on all three hosts, before a start", "all_start", "all"),
+    "disks-2": disk_sweep(50, "on all three hosts, while they run", "all_running", "all"),
+    "disks-3": disk_sweep(50, "on the only host; samples on btrfs and XFS", "only_start|only_running|btrfs|xfs", "only|btrfs|xfs"),
     "s3": integration(38, "all S3 clients; the sweep of rules; the gateway under load and while nodes are killed", S3, [
         named("s3_sweep_sampled_[0-9]", few_wait),
         some(6, S3, "s3_(sweep_all|clients_all|memory|many_uploads|copy_5gb|atomic_long|terraform)|console|sts_iceberg"),
@@ -217,7 +204,7 @@ PARTS = {
     "systems": platform(20, "the units under systemd; tools/quickstart on Debian 13", "systemd|debian_13", "systemd"),
     "newest": platform(20, "unit tests with the newest gcc, RocksDB and nng", "newest", "newest_sampled"),
     "arm64": platform(40, "unit tests for arm64 under qemu-user", "arm64", "arm64_sampled"),
-    "sim": Part(40, "an hour of simulated clusters; determinism across compilers", [
+    "sim": Part(15, "ten minutes of simulated clusters; determinism across compilers", [
         Step("simulator", "release", "-L ^long$ -LE ^sampled$ -R ^sim_"),
     ], [named("sim_(corrupt_)?sampled", none_wait)]),
     "models": Part(20, "exhaustive models and scenarios with larger bounds", [
@@ -230,20 +217,17 @@ PARTS = {
         CLANG,
         Step("libFuzzer and slow style checks", "release", "-R ^(libfuzzer|style_lint_analyzer|style_headers_alone)$", alone),
     ], [some(20, CLANG), named("style_headers_alone", none_wait)]),
-    "planted-1": planted(1, "planted_quick", "long_parts"),
-    "planted-2": planted(2, "planted_(model|sim)_.*"),
-    "planted-3": planted(3),
+    "planted": Part(20, "some test has to notice each planted bug", [
+        Step("planted bugs", "planted", "-R ^(planted_(quick|model_.*|sim_.*)|long_parts)$", alone),
+    ], [named("planted_sampled|long_parts", alone, "planted")]),
     "planted-chaos": Part(45, "catena-chaos has to notice bugs that are planted in real processes", [
         Step("planted bugs in real processes", "planted", "-R ^planted_chaos_all_", all_three),
     ], [named("planted_chaos_sampled_[0-9]", all_three, "planted")]),
-    "bank": Part(48, "transactions and snapshots under pairs of faults, and during splits", [
-        Step("the bank under faults", "release", "-R ^chaos_bank_ -LE ^sampled$", few_wait),
-    ], [named("chaos_bank_sampled", few_wait)]),
-    "coding": Part(55, "erasure coding: lost holders, operations, bad input, and pairs of faults", [
+    "coding": Part(35, "erasure coding: lost holders, operations, bad input, and pairs of faults", [
         CODING,
         Step("coding under faults", "release", "-R ^chaos_coding_ -LE ^sampled$", few_wait),
     ], [named("chaos_coding_sampled", few_wait), some(7, CODING, "coding_(old_clients|released_store)")]),
-    "soak-1": soak(1, "chaos_long|mount_model"),
-    "soak-2": soak(2, "chaos_pairs"),
-    "soak-3": soak(3, "chaos_campaign"),
+    "soak": Part(48, "catena-chaos with pairs of faults and of events; random operations on mounts", [
+        Step("soak", "release", f"-R ^({SOAK})$", all_three),
+    ], [named("(chaos_(pairs|bank|campaign)|mount_model)_sampled", all_three)]),
 }

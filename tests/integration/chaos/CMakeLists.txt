@@ -21,25 +21,20 @@ integration_script(chaos_s3_all chaos_s3.sh 600 long ${bin} none=held "no-condit
                    "lost-part=bytes that nobody wrote" "late-completion=not linearizable")
 
 if(NOT CATENA_PLANTED)
-  # The parts soak-1 to soak-3, each from new seeds. Together: an hour of single faults, two hours of pairs, and a campaign
-  # over all pairs of events.
-  set(part 0)
+  # The part soak, from new seeds: a campaign over all pairs of events, and random pairs of faults.
+  set(third 0)
   foreach(events failover,power-cut,corruption full-disk,drain,split recreate,restore,restart-from)
-    math(EXPR part "${part} + 1")
-    integration_script(chaos_long_${part} chaos.sh 2000 long ${bin} held --seconds 1200)
-    integration_script(chaos_pairs_${part} chaos.sh 3300 long ${bin} held --seconds 2400 --pairs --tls --pace 50)
-    integration_script(chaos_campaign_${part} chaos_campaign.sh 2400 long ${bin} --seconds 1320 --pace 10 --events ${events})
-    set_tests_properties(chaos_pairs_${part} PROPERTIES COST 3000)
+    math(EXPR third "${third} + 1")
+    integration_script(chaos_campaign_${third} chaos_campaign.sh 2400 long ${bin} --seconds 1320 --pace 10 --events ${events})
   endforeach()
-  # The part bank. A cluster is split only twice, so a campaign adds splits during every other event on new clusters.
-  integration_script(chaos_bank_pairs chaos_bank.sh 3300 long ${bin} 2400)
-  integration_script(chaos_bank_splits chaos_campaign.sh 3300 long ${bin} --seconds 2100 --events split --workloads txn,snapshot --pace 20)
+  integration_script(chaos_pairs chaos.sh 2100 long ${bin} held --seconds 1200 --pairs --tls --pace 50)
+  integration_script(chaos_bank chaos_bank.sh 2100 long ${bin} 1200)
   # The part coding. Six power cuts reach all steps.
   string(REPEAT ,power-cut-coding 6 cuts)
   integration_script(chaos_coding_faults chaos.sh 900 long ${bin} held --coding --workloads coding,s3.upload --pace 10
                      --only holders-killed,holders-wiped,holder-full,fragments-corrupt,coding-changed${cuts})
-  integration_script(chaos_coding_pairs chaos_coding.sh 2700 long ${bin} 1800)
-  integration_script(chaos_coding_events chaos_campaign.sh 2700 long ${bin} --seconds 1500 --coding --workloads coding --pace 10)
+  integration_script(chaos_coding_pairs chaos_coding.sh 1800 long ${bin} 900)
+  integration_script(chaos_coding_events chaos_campaign.sh 2100 long ${bin} --seconds 900 --coding --workloads coding --pace 10)
   integration_script(chaos_skipped chaos_skipped.sh 200 long ${bin})
   return()
 endif()

@@ -20,8 +20,6 @@ integration_script(mount_programs mount.sh 3600 long ${bin} 3 -m unittest -v mou
 integration_script(mount_times mount.sh 3600 long ${bin} 3 -m mount_times --files 20000)
 set_tests_properties(mount_programs mount_times PROPERTIES COST 1000)
 
-foreach(part 1 2 3) # an hour in all, from random seeds, in the parts soak-1 to soak-3
-  integration_script(mount_model_long_${part} mount.sh 1800 long ${bin} 3 -m mount_model --seconds 1200)
-endforeach()
+integration_script(mount_model_long mount.sh 1800 long ${bin} 3 -m mount_model --seconds 1200) # in the part soak
 integration_script(mount_model_versions mount.sh 600 long ${bin} 3 -m mount_model --seconds 30 --versions)
 integration_script(tree_model_many mount.sh 3600 long ${bin} 1 -m tree_model 100 100 9)

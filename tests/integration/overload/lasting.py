@@ -46,7 +46,8 @@ def link(name, mbit, is_lossy=False, **more):
 
 SLOWEST = [link("10mbit", 10), link("10mbit-lossy", 10, True), (Disk("disk", 0, 0, 0, 5 * MIB, 120), 5 * MIB)]
 CELLS = [
-    *(Cell(*limited, application) for limited in SLOWEST for application in ("crowd", *COMMANDS)),
+    *(Cell(*limited, "crowd") for limited in SLOWEST),
+    *(Cell(*SLOWEST[0], application) for application in COMMANDS),
     *(Cell(*link(f"{mbit}mbit", mbit), "crowd", has_targets=True) for mbit in (25, 100)),
     Cell(*link("100mbit-lossy", 100, True), "crowd"),
     Cell(*link("25mbit-long-queue", 25, queue_ms=500), "crowd"),

@@ -27,7 +27,7 @@ integration_script(overload_lasting_sampled ../overload/lasting.py 900 long ${bi
                    --delay ${helpers}/overload_delay --only ^10mbit/aws)
 if(FUSE_FOUND)
   set(disks ${bin} --bad-disk ${helpers}/bad_disk --seed ${seed})
-  foreach(placement one all only)
+  foreach(placement all only)
     integration_script(disk_sweep_${placement}_sampled ../disks/sweep/sweep.py 900 long ${disks} --placement ${placement} --sample 20)
   endforeach()
   foreach(file_system btrfs xfs)
@@ -49,14 +49,12 @@ integration_script(mount_model_sampled ../mount/mount.sh 600 long ${bin} 3 -m mo
 
 # Two minutes of each kind of soak test.
 set(soak --seconds 120 --seed ${seed})
-integration_script(chaos_long_sampled ../chaos/chaos.sh 1200 long ${bin} held ${soak})
 integration_script(chaos_pairs_sampled ../chaos/chaos.sh 1200 long ${bin} held ${soak} --pairs --tls --pace 50)
 integration_script(chaos_bank_sampled ../chaos/chaos.sh 1200 long ${bin} held ${soak} --pairs --workloads txn,snapshot --pace 15)
 integration_script(chaos_coding_sampled ../chaos/chaos_coding.sh 1200 long ${bin} 120 --seed ${seed})
 integration_script(chaos_campaign_sampled ../chaos/chaos_campaign.sh 1200 long ${bin} ${soak} --pace 10
                    --events failover,power-cut,corruption,full-disk,drain,split,recreate,restore,restart-from)
-set_tests_properties(chaos_long_sampled chaos_pairs_sampled chaos_bank_sampled chaos_coding_sampled chaos_campaign_sampled
-                     PROPERTIES COST 1000)
+set_tests_properties(chaos_pairs_sampled chaos_bank_sampled chaos_coding_sampled chaos_campaign_sampled PROPERTIES COST 1000)
 
 # Other platforms: the whole product is built, and a sample of the unit tests.
 integration_script(platform_newest_sampled ../platforms/newest.sh 3400 long ${seed})

@@ -7,7 +7,8 @@ integration_program(bad_disk bad_disk.c LIBS PkgConfig::FUSE)
 
 set(programs ${bin} --bad-disk ${helpers}/bad_disk)
 integration_script(disk_sweep_sample sweep.py 600 ${programs} --placement only --sample 4)
-foreach(placement one all only)
+# Each cell of `all` has the damage of `one`, and more.
+foreach(placement all only)
   foreach(moment running start)
     integration_script(disk_sweep_${placement}_${moment} sweep.py 3400 long ${programs} --placement ${placement}
                        --only /${moment}$)

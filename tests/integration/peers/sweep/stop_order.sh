@@ -5,10 +5,10 @@
 set -uo pipefail
 
 list_cells() {
-    local orders=(abc acb bac bca cab cba) manner order back
+    local orders=(abc bac bca) manner order back # b and c joined alike, so only the place of a matters
     for manner in {clean,killed}-{clean,killed}-{clean,killed}; do
         for order in "${orders[@]}"; do
-            for back in a b c ab ac ba bc ca cb "${orders[@]}"; do echo "$manner/$order/$back"; done
+            for back in a b c ab ac ba bc ca cb abc acb bac bca cab cba; do echo "$manner/$order/$back"; done
         done
     done
     for order in "${orders[@]}"; do echo "clean-hung-killed/$order/${order:0:2}"; done
