@@ -34,12 +34,8 @@ void get_fill(struct cl_core *core, struct op *op, const struct cl_row *row,
     }
     message->type = WIRE_GET;
     message->u.get = (struct wire_get){
-        .chain = op->chain,
-        .epoch = row->epoch,
-        .map_version = op_map_version(core, op),
-        .bucket = op->bucket_id,
+        OP_ADDRESS(core, op, row->epoch),
         .snapshot = op->snapshot_id,
-        .key = op->in.key,
         .want_value = op->in.kind == CL_OP_GET,
         .knows_sealed = core->options.knows_sealed || op->in.knows_sealed,
         .want_absence = op->in.want_absence,

@@ -15,11 +15,7 @@ void parts_fill(struct cl_core *core, struct op *op, const struct cl_row *row,
 {
     message->type = WIRE_PARTS_LIST;
     message->u.parts_list = (struct wire_parts_list){
-        .chain = op->chain,
-        .epoch = row->epoch,
-        .map_version = op_map_version(core, op),
-        .bucket = op->bucket_id,
-        .key = op->in.key,
+        OP_ADDRESS(core, op, row->epoch),
         .multi = op->in.multi,
         .after = op->in.part,
         .limit = limit_of(op),

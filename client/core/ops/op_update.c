@@ -23,15 +23,11 @@ static void fill_put(struct cl_core *core, const struct op *op, uint64_t epoch,
     /* The id of a version takes the place of the multipart upload's. */
     bool has_id = !origin_is_none(op->in.id);
     *put = (struct wire_put){
-        .chain = op->chain,
-        .epoch = epoch,
-        .map_version = op_map_version(core, op),
+        OP_ADDRESS(core, op, epoch),
         .session = op->lane->session,
         .session_owner = core->session_secret,
         .seq = op->seq,
         .seq_floor = session_floor(op),
-        .bucket = op->bucket_id,
-        .key = op->in.key,
         .condition = (uint8_t)op->in.condition,
         .match = op->in.match,
         .size = op->in.size,
@@ -70,15 +66,11 @@ static void fill_delete(struct cl_core *core, const struct op *op, uint64_t epoc
 {
     bool is_that = !origin_is_none(op->in.id); /* older nodes refuse the condition */
     *delete = (struct wire_delete){
-        .chain = op->chain,
-        .epoch = epoch,
-        .map_version = op_map_version(core, op),
+        OP_ADDRESS(core, op, epoch),
         .session = op->lane->session,
         .session_owner = core->session_secret,
         .seq = op->seq,
         .seq_floor = session_floor(op),
-        .bucket = op->bucket_id,
-        .key = op->in.key,
         .condition = (uint8_t)(is_that ? WIRE_CONDITION_THAT : op->in.condition),
         .match = is_that ? op->in.id : op->in.match,
         .multi = is_that ? update_version_condition(&op->in) : op->in.multi,
@@ -96,11 +88,7 @@ static void fill_stage(struct cl_core *core, const struct op *op, uint64_t epoch
                        struct wire_stage *stage)
 {
     *stage = (struct wire_stage){
-        .chain = op->chain,
-        .epoch = epoch,
-        .map_version = op_map_version(core, op),
-        .bucket = op->bucket_id,
-        .key = op->in.key,
+        OP_ADDRESS(core, op, epoch),
         .upload = op->in.upload,
         .index = op->in.index,
         .checksum = op->in.checksum,
@@ -111,11 +99,7 @@ static void fill_abort(struct cl_core *core, const struct op *op, uint64_t epoch
                        struct wire_abort *abort)
 {
     *abort = (struct wire_abort){
-        .chain = op->chain,
-        .epoch = epoch,
-        .map_version = op_map_version(core, op),
-        .bucket = op->bucket_id,
-        .key = op->in.key,
+        OP_ADDRESS(core, op, epoch),
         .upload = op->in.upload,
     };
 }
@@ -124,11 +108,7 @@ static void fill_lock(struct cl_core *core, const struct op *op, uint64_t epoch,
                       struct wire_lock *lock)
 {
     *lock = (struct wire_lock){
-        .chain = op->chain,
-        .epoch = epoch,
-        .map_version = op_map_version(core, op),
-        .bucket = op->bucket_id,
-        .key = op->in.key,
+        OP_ADDRESS(core, op, epoch),
         .step = (uint8_t)op->in.lock_step,
         .owner = op->in.owner,
     };

@@ -191,6 +191,10 @@ bool op_changes_masters(const struct op *op);
 bool op_names_multi(const struct op *op);
 /* The oldest map with which a server knows the bucket as this operation does. */
 uint64_t op_map_version(const struct cl_core *core, const struct op *op);
+/* Initializes the fields by which every request about one key is routed. */
+#define OP_ADDRESS(core, op, row_epoch)                                                            \
+    .chain = (op)->chain, .epoch = (row_epoch), .map_version = op_map_version(core, op),           \
+    .bucket = (op)->bucket_id, .key = (op)->in.key
 /* How much longer the server may hold back its answer to a long poll. */
 uint32_t op_wait_ms(const struct cl_core *core, const struct op *op);
 /* The copy has a reference to the payload. Returns the memory that its slices point into. */
