@@ -199,7 +199,7 @@ int local_file_set(struct local_file *file, const struct preserved *wanted)
     return preserve_apply(file->fd, NULL, &permitted);
 }
 
-bool local_file_commit(struct local_file *file, bool sync_directory, char **ret_error)
+bool local_file_close(struct local_file *file, char **ret_error)
 {
     bool is_good = true;
     if (file->temp != NULL && !file->has_attributes)
@@ -209,6 +209,12 @@ bool local_file_commit(struct local_file *file, bool sync_directory, char **ret_
     if (close(file->fd) != 0 && is_good)
         is_good = failed(ret_error, "write", file->path);
     file->fd = -1;
+    return is_good;
+}
+
+bool local_file_commit(struct local_file *file, bool sync_directory, char **ret_error)
+{
+    bool is_good = file->fd < 0 || local_file_close(file, ret_error);
     const struct local_place place = {file->directory, file->name, file->path, false,
                                       file->spelling};
     if (is_good && file->temp != NULL)

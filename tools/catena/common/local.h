@@ -43,6 +43,8 @@ bool local_file_open_private(struct local_file *file, const char *path, char **r
 bool local_file_write(struct local_file *file, const void *bytes, size_t length, char **ret_error);
 /* After the last write: these attributes instead of the inherited ones. Returns 0 or an errno. */
 int local_file_set(struct local_file *file, const struct preserved *wanted);
+/* The first half of a commit: makes it durable. After a failure, discard it. */
+bool local_file_close(struct local_file *file, char **ret_error);
 /* Makes it durable and gives it its name; the directory's entry is durable too if `sync_directory`.
  * Releases the file, whatever the outcome; on failure nothing is left. */
 bool local_file_commit(struct local_file *file, bool sync_directory, char **ret_error);

@@ -44,41 +44,53 @@ bool download_special(struct keep *keep, const struct local_place *place,
     }
     char *target = cli_format("%.*s", (int)bytes.length, (const char *)bytes.data);
     /* Such a file has no attributes, so the sidecar of an earlier one goes. */
-    bool is_good = keep_write(keep, -1, place, slice_of(NULL, 0), 0, &(ino_t){0}, ret_error) &&
+    (void)pthread_mutex_lock(&keep->mutex);
+    bool is_good = keep_place(keep, place, NULL, ret_error) &&
                    local_special_make(place, wanted.mode, target, keep->preserves ? &wanted : NULL,
                                       &why, ret_error);
+    (void)pthread_mutex_unlock(&keep->mutex);
     free(target);
     if (is_good && why != 0)
         *ret_error = download_attributes_error(place->path, why);
     return is_good && why == 0;
 }
 
+/* Both get their names in one step, because two keys may share them (D69). The sidecar is first, so
+ * that no crash leaves a file without it. Sets errno. */
+static bool name_both(struct keep *keep, struct local_file *file, struct local_file *sidecar,
+                      const struct local_place *place, bool sync_directory, char **ret_error)
+{
+    char *ignored = NULL;
+    (void)pthread_mutex_lock(&keep->mutex);
+    bool is_placed = keep_place(keep, place, sidecar, ret_error);
+    bool is_good = is_placed && local_file_commit(file, sync_directory, ret_error);
+    int why = errno;
+    if (is_placed && !is_good && why == EEXIST) /* the name is another key's */
+        (void)keep_place(keep, place, NULL, &ignored);
+    (void)pthread_mutex_unlock(&keep->mutex);
+    free(ignored);
+    errno = why;
+    return is_good;
+}
+
 bool download_finish(struct keep *keep, struct local_file *file, const struct local_place *place,
                      const struct catena_info *info, uint64_t size, uint64_t checksum,
                      bool sync_directory, char **ret_error)
 {
-    int why = 0;
-    ino_t sidecar = 0;
-    if (keep != NULL && file->temp != NULL) {
-        if (!keep_write(keep, file->fd, place, slice_of(info->meta, info->meta_length), checksum,
-                        &sidecar, ret_error)) {
-            local_file_discard(file);
-            return false;
-        }
-        if (keep->preserves) {
-            struct preserved wanted = attributes_of(info, size);
-            why = local_file_set(file, &wanted);
-        }
-    }
-    if (!local_file_commit(file, sync_directory, ret_error)) {
-        why = errno;
-        /* Another key has taken the name meanwhile, and its file must not get this sidecar. */
-        if (why == EEXIST && sidecar != 0)
-            keep_withdraw(place, sidecar);
-        errno = why;
-        return false;
-    }
-    if (why != 0)
-        *ret_error = download_attributes_error(place->path, why);
-    return why == 0;
+    if (keep == NULL || file->temp == NULL)
+        return local_file_commit(file, sync_directory, ret_error);
+    struct local_file sidecar = {.fd = -1};
+    struct preserved wanted = attributes_of(info, size);
+    bool is_good = keep_write(keep, file->fd, place, slice_of(info->meta, info->meta_length),
+                              checksum, &sidecar, ret_error);
+    int unset = is_good && keep->preserves ? local_file_set(file, &wanted) : 0;
+    is_good = is_good && local_file_close(file, ret_error) &&
+              name_both(keep, file, &sidecar, place, sync_directory, ret_error);
+    int why = errno;
+    local_file_discard(&sidecar);
+    local_file_discard(file);
+    if (is_good && unset != 0)
+        *ret_error = download_attributes_error(place->path, unset);
+    errno = why;
+    return is_good && unset == 0;
 }

@@ -165,46 +165,42 @@ static char *sidecar_text(const struct attributes *attributes, const char *check
 }
 
 static bool write_sidecar(const struct local_place *beside, const struct attributes *attributes,
-                          const char *checksum, ino_t *ret_inode, char **ret_error)
+                          const char *checksum, struct local_file *ret_file, char **ret_error)
 {
-    struct local_file file;
-    struct stat status;
     char *name = keep_sidecar_of(beside->name);
     char *path = keep_sidecar_of(beside->path);
+    char *text = sidecar_text(attributes, checksum);
     struct local_place place = {beside->directory, name, path, false, beside->spelling};
-    bool is_good = true;
-    if (attributes->count == 0) {
-        /* One of an earlier copy would tell of another object. An alias is another file's. */
-        is_good =
-            (place.spelling != NULL && spelling_check(place.spelling, path, NULL) == EEXIST) ||
-            unlinkat(place.directory, name, 0) == 0 || keep_sidecar_is_absent(name, errno);
-        if (!is_good)
-            *ret_error = cli_format("cannot remove %s: %s", path, strerror(errno));
-    } else {
-        char *text = sidecar_text(attributes, checksum);
-        is_good = local_file_open_at(&file, &place, ret_error);
-        if (is_good && fstat(file.fd, &status) == 0)
-            *ret_inode = status.st_ino;
-        is_good = is_good && local_file_finish(&file, text, strlen(text), false, ret_error);
-        free(text);
-    }
+    bool is_good = local_file_open_at(ret_file, &place, ret_error) &&
+                   local_file_write(ret_file, text, strlen(text), ret_error) &&
+                   local_file_close(ret_file, ret_error);
+    free(text);
     free(path);
     free(name);
     return is_good;
 }
 
-void keep_withdraw(const struct local_place *place, ino_t sidecar)
+bool keep_place(const struct keep *keep, const struct local_place *place,
+                struct local_file *sidecar, char **ret_error)
 {
-    struct statx status;
+    if (sidecar != NULL && sidecar->temp != NULL)
+        return local_file_commit(sidecar, false, ret_error);
     char *name = keep_sidecar_of(place->name);
-    if (statx(place->directory, name, AT_STATX_FORCE_SYNC, STATX_INO, &status) == 0 &&
-        status.stx_ino == sidecar)
-        (void)unlinkat(place->directory, name, 0);
+    char *path = keep_sidecar_of(place->path);
+    /* One of an earlier copy would tell of another object. An alias is another file's. */
+    bool is_good =
+        !keep->is_sidecar ||
+        (place->spelling != NULL && spelling_check(place->spelling, path, NULL) == EEXIST) ||
+        unlinkat(place->directory, name, 0) == 0 || keep_sidecar_is_absent(name, errno);
+    if (!is_good)
+        *ret_error = cli_format("cannot remove %s: %s", path, strerror(errno));
+    free(path);
     free(name);
+    return is_good;
 }
 
 bool keep_write(struct keep *keep, int fd, const struct local_place *place, struct slice meta,
-                uint64_t checksum, ino_t *ret_sidecar, char **ret_error)
+                uint64_t checksum, struct local_file *ret_sidecar, char **ret_error)
 {
     struct attributes attributes;
     char *digits = NULL;
@@ -216,7 +212,8 @@ bool keep_write(struct keep *keep, int fd, const struct local_place *place, stru
         if (describes_bytes(&attributes.items[i]))
             digits = cli_format("%0*" PRIx64, CHECKSUM_DIGITS, checksum);
     if (keep->is_sidecar)
-        is_good = write_sidecar(place, &attributes, digits, ret_sidecar, ret_error);
+        is_good = attributes.count == 0 ||
+                  write_sidecar(place, &attributes, digits, ret_sidecar, ret_error);
     else if (write_extended(keep, fd, place->path, &attributes, digits) != 0 &&
              meta_is_sealed(meta)) {
         *ret_error = cli_format("cannot write %s: the file system does not take the object's data "
@@ -398,7 +395,10 @@ bool keep_replace(struct keep *keep, int fd, const struct local_place *place, st
         if ((is_ours(names + at) || strcmp(names + at, PARTIAL_ATTRIBUTE) == 0) &&
             fremovexattr(fd, names + at) != 0 && errno != ENODATA)
             return false;
-    bool is_written = keep_write(keep, fd, place, meta, checksum, &(ino_t){0}, &error);
+    struct local_file sidecar = {.fd = -1};
+    bool is_written = keep_write(keep, fd, place, meta, checksum, &sidecar, &error) &&
+                      keep_place(keep, place, &sidecar, &error);
+    local_file_discard(&sidecar);
     free(error);
     return is_written;
 }

@@ -24,7 +24,7 @@ struct keep {
     bool is_sidecar;
     bool preserves;        /* mode, owner and times are those of the file itself, not attributes */
     bool makes_links;      /* an object that is a symbolic link becomes one */
-    pthread_mutex_t mutex; /* guards what follows */
+    pthread_mutex_t mutex; /* guards what follows, and the naming of files */
     uint64_t lost;         /* files that did not take everything */
     char first[PATH_MAX + 100]; /* the first of them, and why */
 };
@@ -37,12 +37,14 @@ struct kept {
 };
 
 void keep_init(struct keep *keep, bool is_sidecar);
-/* To a file that is open, complete and not yet at its place; checksum: of its bytes. False:
- * *ret_error is a sentence (free it); only a sidecar or the key of an encrypted object can fail. */
+/* To a file that is open, complete and not yet at its place; checksum: of its bytes. A sidecar is
+ * left in *ret_sidecar, which is {.fd = -1} before; discard it in the end. False: *ret_error is a
+ * sentence (free it); only a sidecar or the key of an encrypted object can fail. */
 bool keep_write(struct keep *keep, int fd, const struct local_place *place, struct slice meta,
-                uint64_t checksum, ino_t *ret_sidecar, char **ret_error);
-/* Removes that sidecar, unless the one of another key has replaced it. */
-void keep_withdraw(const struct local_place *place, ino_t sidecar);
+                uint64_t checksum, struct local_file *ret_sidecar, char **ret_error);
+/* Gives the sidecar its name. Without one, it removes the sidecar that the place has. */
+bool keep_place(const struct keep *keep, const struct local_place *place,
+                struct local_file *sidecar, char **ret_error);
 /* *ret_kept is all zeros before. False: as above. */
 bool keep_read(const struct keep *keep, int fd, const char *path, struct kept *ret_kept,
                char **ret_error);
