@@ -195,13 +195,16 @@ START_TEST(a_silent_head_calls_it_off_for_every_copy_of_the_request)
 }
 END_TEST
 
+/* At a level that does not renew the hold, only the report's map version tells. */
 START_TEST(a_new_head_has_to_report_again)
 {
-    begin();
+    begin_with(FEATURES_RENEWED_HOLDS - 1, NODES);
     struct world_node *head = member(0, 0);
     struct world_node *next = member(0, 1);
     head->never_cuts = true;
     ck_assert_int_eq(ask(CREATE, "data@a"), UNANSWERED);
+    ck_assert_int_eq(outcome_after(SECOND_US / 4), UNANSWERED);
+    ck_assert_uint_ne(next->cut.snapshot, 0); /* it has reported a cut, but not as the head */
     next->never_cuts = true;
     world_kill(&world, head->id);
     world_obituary(&world, head->id);
