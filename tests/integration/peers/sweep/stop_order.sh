@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Hosts stop in every order and manner, and every subset of them returns in every order (README.md).
+# Hosts stop in every distinct order and manner, and every subset of them returns in every order (README.md).
 #
 #   stop_order.sh BIN [--list] [--only PATTERN] [--sample N] [--seed N] [--jobs N]
 set -uo pipefail
