@@ -306,7 +306,7 @@ static bool is_lost(uint32_t chain)
 }
 
 /* Members that kept running carry a chain on even if they are corrupt, and repair themselves from
- * the copies of those that restarted (R60). */
+ * the copies of those that restarted or were declared down (R60). */
 static bool are_survivors_corrupt(uint32_t chain)
 {
     const struct plan_row *row = world_row(&world, chain);
@@ -314,6 +314,9 @@ static bool are_survivors_corrupt(uint32_t chain)
     for (uint32_t i = 0; i < row->members_count; i++) {
         const struct world_node *node = world_node(&world, row->members[i].node);
         if (node->incarnation != row->members[i].incarnation)
+            continue;
+        bool is_down = cm_state_node(cm_core_state(world.core), node->id)->state == WIRE_NODE_DOWN;
+        if (is_down && !node->is_rotten[chain])
             continue;
         if (!node->is_rotten[chain])
             return false;
@@ -446,6 +449,9 @@ int main(void)
     if (one == NULL)
         tcase_add_loop_test(tcase, no_removed_tail_reads_and_all_chains_recover, 515478272,
                             515478273);
+    /* Both members are down, and the corrupt one is heard first. */
+    if (one == NULL)
+        tcase_add_loop_test(tcase, no_removed_tail_reads_and_all_chains_recover, 339, 340);
     suite_add_tcase(suite, tcase);
     SRunner *runner = srunner_create(suite);
     srunner_run_all(runner, CK_ENV);
