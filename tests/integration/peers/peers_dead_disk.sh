@@ -6,6 +6,7 @@ set -uo pipefail
 # shellcheck source=tests/integration/peers/hosts.sh
 . "$(dirname "$0")/hosts.sh"
 
+unset CATENA_SERVER # commands have to find the server in their network namespace by themselves
 hosts=(a b c d)
 for i in "${!hosts[@]}"; do add_host "${hosts[i]}" $((i + 1)); done
 for host in a b d; do
@@ -34,7 +35,9 @@ await c 'any(.masters[]; .id == 102 and .is_reachable)'
 
 say "a host without another disk"
 kill_disk b
-refused 1 "on another host" nsenter -t "${network_of[b]}" -n "$catena" status --timeout 3
+is_unready() { ! at b health ready >/dev/null 2>&1 || ! sleep 0.2; }
+until_true 60 "b is not ready" is_unready
+refused 6 "on another host.*not ready" nsenter -t "${network_of[b]}" -n "$catena" status --timeout 3
 power_off a b c
 
 say "a cluster's only master"

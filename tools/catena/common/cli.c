@@ -420,13 +420,13 @@ static void use_server(struct cli *cli, const struct text *report, int problem)
                   "cannot read %s: run this command as the server's user or as root, or "
                   "use --certificate",
                   certificate);
-    if (problem != 0 && unready != NULL && unready[0] != '\0')
-        cli_fatal(cli, CLI_UNREACHABLE, "the server on this host is not ready: %s", unready);
+    bool is_unready = unready != NULL && unready[0] != '\0';
     if (problem != 0)
-        cli_fatal(cli, CLI_FAILED,
+        cli_fatal(cli, is_unready ? CLI_UNREACHABLE : CLI_FAILED,
                   "cannot read %s (%s): check that disk, and run this command on another "
-                  "host or with --certificate",
-                  certificate, strerror(problem));
+                  "host or with --certificate%s%s",
+                  certificate, strerror(problem), is_unready ? ". The server is not ready: " : "",
+                  is_unready ? unready : "");
     if (setenv("CATENA_MASTERS", masters, 1) != 0 ||
         setenv("CATENA_CERTIFICATE", certificate, 0) != 0)
         cli_fatal(cli, CLI_FAILED, "out of memory");
