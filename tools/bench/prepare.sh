@@ -1,4 +1,5 @@
 # Sourced by the commands in this folder, in the repository's directory: packages, and programs if there are none yet.
+[[ " $* " != *" --help "* && " $* " != *" -h "* ]] || return 0
 tools/install-packages bench >&2
 if [ ! -x build/bin/catena-bench ]; then
     echo "Building into build/ (a few minutes)" >&2
