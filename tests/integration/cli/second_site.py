@@ -22,6 +22,7 @@ from manual_blocks import printed
 from s3_signer import Client
 
 SECRET = "secret-of-the-test"
+METRICS_AGE_S = 0.2  # a daemon shows the same figures for this long
 ENCRYPTED = {"x-amz-server-side-encryption": "AES256"}
 COMPARED = ("etag", "content-type", "x-amz-meta-", "x-amz-object-lock-", "x-amz-server-side-", "x-amz-mp-")
 children = []
@@ -142,7 +143,7 @@ def caught_up():
     """Trusts the lag, so the comparison that follows also checks the lag."""
     until("the comparison ends", lambda: metric("comparing") == 0)
     now = time.time()
-    until("the lag covers all writes", lambda: time.time() - metric("lag_seconds") > now + 0.002)
+    until("the lag covers all writes", lambda: time.time() - metric("lag_seconds") > now + METRICS_AGE_S + 0.002)
     equal(metric("failed_total"), 0)
 
 

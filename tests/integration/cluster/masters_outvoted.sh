@@ -27,6 +27,7 @@ for id in 1 2; do cp -a "$work/master-$id" "$work/copy-$id"; done
 start_masters 1 3
 launch_node
 until_true 60 "a bucket is created" "$catena" mb --timeout 5 photos
+until_true 60 "the node has seen the newer state" "$catena" put --timeout 5 photos/key "$0"
 admin key revoke LEAKED
 admin key create FRESH --grant '*:owner'
 stop_masters 1 3

@@ -99,22 +99,30 @@ class Run:
         return entries[0] if entries and not entries[0]["is_marker"] else None
 
     def listings(self):
-        """Of the target, and of the source if objects leave it."""
+        """Of the target, and of the source if objects leave it. The source is listed first, so that an object that moves
+        meanwhile is in one of them."""
         way = self.way
-        return oracle.versions(way.target_site, way.bucket), oracle.versions(way.site, self.source.bucket) if way.moves else None
+        sources = oracle.versions(way.site, self.source.bucket) if way.moves else None
+        return oracle.versions(way.target_site, way.bucket), sources
+
+    def faults_of_current(self, kind, target, entry):
+        originals = [seen for seen in self.source.seen[kind] if not seen.is_marker]
+        found = oracle.Seen(target, entry, self.world.far)
+        same = [seen for seen in originals if seen.facts["bytes"] == found.facts["bytes"]]
+        is_mistake = self.way.is_in_place and found.facts["bytes"][0] == len(ways.MISTAKE)
+        faults = oracle.unsoundness(same[0], found) if same else [] if is_mistake else ["it has other bytes"]
+        # A request that was sent before the kill may have replaced the object while it was being read.
+        newer = self.current(self.listings()[0], target) if faults else None
+        return self.faults_of_current(kind, target, newer) if newer not in (None, entry) else faults
 
     def check_after_kill(self):
         if self.way.own_site and self.way.target_site.s3.call("HEAD", self.way.bucket).status == 404:
             return
         targets, sources = self.listings()
         for kind, key in self.source.keys.items():
-            target, originals = self.way.target(key), [seen for seen in self.source.seen[kind] if not seen.is_marker]
+            target = self.way.target(key)
             if entry := self.current(targets, target):
-                found = oracle.Seen(target, entry, self.world.far)
-                same = [seen for seen in originals if seen.facts["bytes"] == found.facts["bytes"]]
-                is_mistake = self.way.is_in_place and found.facts["bytes"][0] == len(ways.MISTAKE)
-                faults = oracle.unsoundness(same[0], found) if same else [] if is_mistake else ["it has other bytes"]
-                self.faults[kind] += [f"after the kill: {fault}" for fault in faults]
+                self.faults[kind] += [f"after the kill: {fault}" for fault in self.faults_of_current(kind, target, entry)]
             elif self.way.moves and not self.source.seen[kind][0].is_marker and not self.current(sources, key):
                 self.faults[kind].append("after the kill: it has neither name")
 
