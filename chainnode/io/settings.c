@@ -12,8 +12,8 @@
 static const char footer[] =
     "The directory is created on the first start and then belongs to one node of one cluster.\n"
     "A supervisor process reports the death of the worker to the masters, so that failover is\n"
-    "immediate. Signals: SIGTERM and SIGINT stop cleanly; SIGHUP reloads log-level,\n"
-    "certificate and tls, and reopens the log file.\n"
+    "immediate. Signals: SIGTERM and SIGINT stop cleanly; SIGUSR1 stops it as failed;\n"
+    "SIGHUP reloads log-level, certificate and tls, and reopens the log file.\n"
     "Exit status: 0 stopped cleanly, 1 failed, 2 bad options, 128+N killed by signal N.";
 /* clang-format on */
 

@@ -33,9 +33,9 @@ static _Noreturn void worker_enter(const struct node_settings *settings, supervi
     exit(worker(settings, report_fd, (uint32_t)supervisor));
 }
 
-/* Until the worker is dead. Returns its wait status. */
+/* Until the worker is dead. Returns its wait status. SIGUSR1 stops it as failed. */
 static int wait_for_worker(const struct node_settings *settings, pid_t worker,
-                           const sigset_t *watched, bool has_terminal)
+                           const sigset_t *watched, bool has_terminal, bool *has_failed)
 {
     for (;;) {
         int status;
@@ -49,7 +49,8 @@ static int wait_for_worker(const struct node_settings *settings, pid_t worker,
             (void)kill(worker, SIGHUP); /* it reads the options again */
             (void)log_reopen();
             node_settings_follow(settings); /* or masters would refuse the obituary */
-        } else if (number == SIGTERM || number == SIGINT || number == SIGHUP) {
+        } else if (number > 0 && number != SIGCHLD) {
+            *has_failed |= number == SIGUSR1;
             log_info("stop_asked", "signal=%d worker=%d", number, (int)worker);
             (void)kill(worker, SIGTERM);
         }
@@ -74,13 +75,14 @@ static void log_death(pid_t worker, int wait_status)
 static int supervise(const struct node_settings *settings, pid_t worker, int report_fd,
                      const sigset_t *watched, bool has_terminal)
 {
-    int wait_status = wait_for_worker(settings, worker, watched, has_terminal);
+    bool has_failed = false;
+    int wait_status = wait_for_worker(settings, worker, watched, has_terminal, &has_failed);
     log_death(worker, wait_status);
     struct worker_report report;
     /* The pipe does not block; no report: the worker died before a master had taken it. */
     if (read(report_fd, &report, sizeof report) == (ssize_t)sizeof report) {
         /* A worker ends with 0 only if it was told to stop, and nothing has failed. */
-        bool is_clean_stop = exit_status(wait_status) == 0;
+        bool is_clean_stop = exit_status(wait_status) == 0 && !has_failed;
         bool confirmed = obituary_send(settings, &report, is_clean_stop, OBITUARY_TIMEOUT_US);
         log_info("obituary", "incarnation=%llu confirmed=%s",
                  (unsigned long long)report.incarnation, confirmed ? "true" : "false");
@@ -96,6 +98,7 @@ int supervisor_run(const struct node_settings *settings, supervisor_worker *work
     (void)sigaddset(&watched, SIGTERM);
     (void)sigaddset(&watched, SIGINT);
     (void)sigaddset(&watched, SIGHUP);
+    (void)sigaddset(&watched, SIGUSR1);
     (void)sigaddset(&watched, SIGCHLD);
     /* Blocked before the fork, so that no signal is lost between it and the first wait. */
     (void)sigprocmask(SIG_BLOCK, &watched, &former);

@@ -31,10 +31,12 @@ ready a b c
 settled c 4
 kill_disk a
 on a "$catena" status >/dev/null || complain "status fails while the server changes its certificate"
-await c 'any(.masters[]; .id == 102 and .is_reachable)'
+await c 'any(.masters[]; .id == 102 and .is_reachable) and any(.nodes[]; .id == 101 and .state == "down")'
+at c status 2>&1 | grep -E "maintenance|stopped cleanly" && complain "the failed disk passes for maintenance"
 
 say "a host without another disk"
 kill_disk b
+until_true 60 "a write, by which b notices" at c put data/key "$0"
 is_unready() { ! at b health ready >/dev/null 2>&1 || ! sleep 0.2; }
 until_true 60 "b is not ready" is_unready
 refused 6 "on another host.*not ready" nsenter -t "${network_of[b]}" -n "$catena" status --timeout 3

@@ -125,6 +125,7 @@ static void start(struct child *child, uint64_t now_ms)
     }
     (void)fcntl(child->process.output_fd, F_SETFL, O_NONBLOCK);
     child->started_ms = now_ms;
+    child->has_lost_disk = false;
     child->restarts_done = child->restarts_wanted;
     log_info("process_started", "name=%s pid=%d", child->name, (int)child->process.pid);
 }
@@ -138,7 +139,7 @@ uint64_t child_tend(struct child *child, uint64_t now_ms, uint32_t stop_timeout_
     if (child->kill_ms == 0) {
         if (child->is_wanted && child->restarts_done == child->restarts_wanted)
             return UINT64_MAX;
-        (void)kill(child->process.pid, SIGTERM);
+        (void)kill(child->process.pid, child->has_lost_disk ? SIGUSR1 : SIGTERM);
         child->is_ready = false;
         child->kill_ms = now_ms + stop_timeout_ms;
     }

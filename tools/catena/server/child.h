@@ -15,6 +15,7 @@ struct child {
     char name[24];          /* "node-3" */
     struct words arguments; /* for the next start */
     bool is_wanted;
+    bool has_lost_disk;       /* of a node: its stop is not to pass for maintenance */
     uint32_t restarts_wanted; /* a change restarts the process */
 
     /* The running process. */

@@ -74,8 +74,11 @@ static void stop_withdrawn(struct server *server, bool has_home_changed)
 {
     const struct volumes *volumes = &server->volumes;
     server_lock(server);
-    for (size_t i = volumes->count; i < volumes->listed; i++)
-        server->children[SERVER_NODES + volumes->items[i].slot].is_wanted = false;
+    for (size_t i = volumes->count; i < volumes->listed; i++) {
+        struct child *node = &server->children[SERVER_NODES + volumes->items[i].slot];
+        node->is_wanted = false;
+        node->has_lost_disk = true;
+    }
     if (has_home_changed)
         server->children[SERVER_MASTER].is_wanted = false;
     server_unlock(server);
