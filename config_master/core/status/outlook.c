@@ -178,6 +178,7 @@ struct starters {
     uint32_t down_count;
     uint32_t refused;    /* one that was refused, or 0 */
     uint32_t other_disk; /* one that runs on another disk than the one that served, or 0 */
+    bool has_intact;     /* one is back with a replica that can restart the chain */
 };
 
 /* By ascending id, so that chains with the same members get the same advice. */
@@ -189,12 +190,16 @@ static void find_starters(const struct cm_core *core, const struct plan_row *row
         for (uint32_t k = 0; k < row->serving_count; k++) {
             if (row->serving[k].node != node->id)
                 continue;
+            const struct cm_seen *seen = cm_seen_find(core, row->chain, node->id);
             if (is_refused(core, node->id))
                 found->refused = node->id;
             else if (!cm_is_alive(core, node->id))
                 text_append(&found->down, "%s%u", found->down_count++ == 0 ? "" : " or ", node->id);
             else if (!cm_history_is_same_disk(node, row->serving[k].incarnation))
                 found->other_disk = node->id;
+            else if (seen != NULL && cm_member_is_alive(core, seen->member) &&
+                     (seen->flags & (WIRE_REPORT_SYNCING | WIRE_REPORT_DAMAGED)) == 0)
+                found->has_intact |= !cm_marks_is_rolled_back(core, row->chain, seen);
         }
     }
 }
@@ -276,7 +281,7 @@ static void explain_rolled_back(struct wire_trouble *trouble)
 static void explain_resuming(struct wire_message *message, const char *rescue,
                              struct wire_trouble *trouble)
 {
-    trouble->why = slice_of_text("its nodes are running, but it has not resumed yet");
+    trouble->why = slice_of_text("an in-sync replica is running, but it has not resumed yet");
     trouble->next = slice_of_text("it normally resumes by itself within seconds");
     trouble->advice = cm_message_format(
         message, "if it does not, see the logs of its nodes; as a last resort: %s", rescue);
@@ -293,7 +298,9 @@ static void explain_dead(const struct cm_core *core, const struct plan_row *row,
     find_starters(core, row, &found);
     trouble->why = slice_of_text("none of its replicas is alive");
     trouble->next = slice_of_text("it serves again when an in-sync replica is back");
-    if (found.down_count > 0)
+    if (found.has_intact)
+        explain_resuming(message, rescue, trouble);
+    else if (found.down_count > 0)
         trouble->advice = cm_message_format(
             message, "start node %.64s%s; if %s lost permanently: %s", text_cstr(&found.down),
             row->serving_count == 1 ? ", the only in-sync replica" : "",

@@ -363,7 +363,23 @@ START_TEST(chains_that_wait_for_the_same_nodes_get_the_same_advice)
 }
 END_TEST
 
-SUITE_MAIN("cm_health", a_notice_that_does_not_fit_is_not_cut_within_a_sentence,
+START_TEST(a_chain_that_only_waits_for_latecomers_asks_for_no_node)
+{
+    start(3);
+    for (uint32_t id = 1; id <= 3; id++)
+        world_kill(&world, id);
+    run_s(5);
+    world_restart(&world, 2);
+    world_run(&world, 200000);
+    expect(advice(0), "if it does not, see the logs of its nodes");
+    run_s(10);
+    ck_assert_uint_eq(world_row(&world, 0)->members[0].node, 2);
+    world_release(&world);
+}
+END_TEST
+
+SUITE_MAIN("cm_health", a_chain_that_only_waits_for_latecomers_asks_for_no_node,
+           a_notice_that_does_not_fit_is_not_cut_within_a_sentence,
            a_split_ends_after_a_node_registered_again_with_a_lower_incarnation,
            the_obituary_of_such_a_node_counts, a_member_that_has_restarted_is_not_called_down,
            a_removed_node_takes_its_alarms_along,

@@ -534,7 +534,7 @@ START_TEST(status_does_not_call_replicas_dead_whose_nodes_are_back)
     for (int i = 0; i < 1000 && strstr(trouble(&since_s), "| start node") != NULL; i++)
         world_run(&world, 10000);
     ck_assert_str_eq(trouble(&since_s),
-                     "its nodes are running, but it has not resumed yet | "
+                     "an in-sync replica is running, but it has not resumed yet | "
                      "it normally resumes by itself within seconds | if it does not, see the logs "
                      "of its nodes; as a last resort: catena admin chain-restart-from CHAIN NODE");
     world_run(&world, 60000000);
