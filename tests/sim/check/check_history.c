@@ -138,9 +138,14 @@ static void fail(struct world *world, const struct period *period, uint32_t firs
     struct text text;
     text_init(&text);
     for (uint32_t i = 0; i < part.count; i++) {
-        text_clear(&text);
-        history_describe(&part, i, &text);
-        world_trace(world, "%s", text_cstr(&text));
+        const struct linear_op *op = &part.ops[i];
+        world_trace(world,
+                    "history %s #%u: [%llu, %llu] kind=%d outcome=%s value=%u condition=%d "
+                    "match=%u current=%u",
+                    part.name, i, (unsigned long long)op->call_at,
+                    (unsigned long long)op->return_at, (int)op->kind,
+                    history_outcome_name(op->outcome), op->value, (int)op->condition, op->match,
+                    op->current);
     }
     (void)is_good(period, first_value, &text);
     world_fail(world, "%s%s", text_cstr(&text),

@@ -31,17 +31,6 @@ const char *history_outcome_name(enum linear_outcome outcome)
     return names[outcome];
 }
 
-void history_describe(const struct history *history, uint32_t index, struct text *text)
-{
-    const struct linear_op *op = &history->ops[index];
-    text_append(text,
-                "history %s #%u: [%llu, %llu] kind=%d outcome=%s value=%u condition=%d match=%u "
-                "current=%u",
-                history->name, index, (unsigned long long)op->call_at,
-                (unsigned long long)op->return_at, (int)op->kind, history_outcome_name(op->outcome),
-                op->value, (int)op->condition, op->match, op->current);
-}
-
 static enum history_verdict judge_listings(const struct history *history, struct text *why)
 {
     uint32_t at = 0;

@@ -21,8 +21,6 @@ void history_record(struct history *history, const struct linear_op *op);
 void history_note_listing(struct history *history, const struct linear_op *op);
 void history_release(struct history *history);
 const char *history_outcome_name(enum linear_outcome outcome);
-/* One line about each operation, without its end: for whoever looks into a failure. */
-void history_describe(const struct history *history, uint32_t index, struct text *text);
 
 enum history_verdict {
     HISTORY_GOOD,
