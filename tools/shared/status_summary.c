@@ -115,7 +115,7 @@ static void add_cluster(struct causes *causes)
         if (!cluster->masters[i].is_reachable)
             add(causes, SEVERITY_WARNING,
                 health.has_leader
-                    ? "start it; if its host is gone permanently, run catena admin master-remove ID"
+                    ? "start it, or replace its host and run catena admin master-remove ID"
                     : "start it",
                 "master %u at %s is unreachable", cluster->masters[i].master,
                 cluster->masters[i].address);

@@ -38,8 +38,8 @@ const char *text_of_nng(int number)
 {
     /* nng asks the resolver for numbers, too, and only for the kinds that the host uses. */
     if (number == (int)NNG_ESYSERR + EAI_ADDRFAMILY)
-        return "this host has no address of that kind but loopback: use the other kind (127.0.0.1, "
-               "[::1])";
+        return "this host has no address of that kind but loopback: add one, as with ip addr add "
+               "127.0.0.2/8 dev lo, or use the other kind (IPv4 or IPv6)";
     switch (number) {
     case NNG_ECONNSHUT:
     case NNG_ECLOSED:

@@ -204,6 +204,8 @@ static void note_refusal(struct cl_core *core, const struct request *request, en
     if (has_words) {
         text_append(&line, ": ");
         text_append_escaped(&line, text);
+    } else if (err == ERR_NO_LEASE) {
+        text_append(&line, ": it has not heard from a majority of the masters (see catena status)");
     }
     op_note_reason(request->op, err, "%s", text_cstr(&line));
     request->op->reason = reason_of_refusal(err, text);

@@ -60,8 +60,8 @@ static void print_masters(const struct catena_cluster *cluster, const struct vie
     (void)printf("\n");
     for (size_t i = 0; health->has_leader && i < cluster->master_count; i++)
         if (!cluster->masters[i].is_reachable)
-            (void)printf("           start master %" PRIu32 "; if its host is gone permanently: "
-                         "catena admin master-remove %" PRIu32 "\n",
+            (void)printf("           start master %" PRIu32 "; if its host is gone permanently, "
+                         "add another, then: catena admin master-remove %" PRIu32 "\n",
                          cluster->masters[i].master, cluster->masters[i].master);
 }
 
