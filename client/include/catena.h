@@ -35,7 +35,7 @@ extern "C" {
  * was built against an earlier release with the same major number keeps working. */
 #define CATENA_VERSION_MAJOR 0
 #define CATENA_VERSION_MINOR 6
-#define CATENA_VERSION_PATCH 0
+#define CATENA_VERSION_PATCH 1
 
 #if defined(__GNUC__)
 #define CATENA_API __attribute__((visibility("default")))
