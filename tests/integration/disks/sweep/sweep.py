@@ -23,6 +23,7 @@ from disks import MKFS
 HERE = Path(__file__).resolve().parent
 # When the first process of the namespaces ends, the kernel ends all others, and frees the mounts and loop devices.
 UNSHARE = ["setpriv", "--pdeathsig", "KILL", "unshare", "--net", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc"]
+HOLDS_RECORDS = re.compile(r"/(N\.(sst:.*|seg|journal|log)|MANIFEST-N)$")
 TASK_SECONDS = 1200
 
 
@@ -37,6 +38,7 @@ def parse():
     parser.add_argument("--placement", choices=PLACEMENTS, help="run only its cells, and prepare only its hosts")
     parser.add_argument("--only", type=re.compile, default="", metavar="REGEX", help="run the cells whose name contains a match")
     parser.add_argument("--sample", type=int, metavar="N", help="run N of them, spread over the kinds of files and the placements")
+    parser.add_argument("--thin", action="store_true", help="give each file that holds no records each fault only once")
     parser.add_argument("--seed", type=int, default=1)
     parser.add_argument("--list", action="store_true", help="only print the names of the cells")
     parser.add_argument("--work", type=absolute, metavar="DIR", help="keep images, results and logs here, and resume from them")
@@ -63,10 +65,23 @@ def what_is_missing(file_system):
     return None
 
 
+def shuffled(names, seed):
+    return sorted(names, key=lambda name: hashlib.sha1(f"{seed} {name}".encode()).digest())
+
+
+def thinned(names, seed):
+    """Each fault once for each file without records. The cells of the only host cover its other ages, places and moments."""
+    kept = {}
+    for name in shuffled(names, seed):
+        cell = Cell.named(name)
+        kept.setdefault(name if HOLDS_RECORDS.search(cell.kind) else (cell.kind, cell.fault, cell.placement), name)
+    return kept.values()
+
+
 def sample(names, count, seed):
     """Takes from each kind and placement in turn. A cell's chance hardly depends on which other cells exist."""
     taken, ranked = Counter(), []
-    for name in sorted(names, key=lambda name: hashlib.sha1(f"{seed} {name}".encode()).digest()):
+    for name in shuffled(names, seed):
         cell = Cell.named(name)
         taken[cell.kind, cell.placement] += 1
         ranked.append((taken[cell.kind, cell.placement], len(ranked), name))
@@ -124,6 +139,8 @@ class Sweep:
         surveys = dict(zip(sizes, self.pool.map(self.prepare, sizes), strict=True))
         names = [f"{damage}/{placement}/{moment}" for placement, hosts in placements.items() for moment in MOMENTS
                  for damage in surveys[hosts][moment]]
+        if self.options.thin:
+            names = thinned(names, self.options.seed)
         return sample(filter(self.options.only.search, names), self.options.sample, self.options.seed)
 
     def run(self, names):
