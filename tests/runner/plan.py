@@ -22,7 +22,7 @@ class Step:
 
 @dataclass(frozen=True)
 class Part:
-    """Steps of --long that take less than an hour on two cores, including the build."""
+    """Steps of --long that take less than an hour on two cores. The minutes leave out the build that parts share."""
 
     minutes: int
     summary: str
@@ -167,23 +167,23 @@ CLANG = Step("clang", "clang", "-L ^(unit|fuzz)$ -LE ^long$", compiles_everythin
 
 # The samples of the release tier leave out the tests that take more than about five minutes each.
 PARTS = {
-    "cluster": integration(35, "failover, commands, copies, the library, TLS", CLUSTER, [
+    "cluster": integration(26, "failover, commands, copies, the library, TLS", CLUSTER, [
         named("copy_sweep_sampled_[0-9]|cli_mirror_sites_events", half_wait),
         some(13, CLUSTER, "copy_sweep_all|versions_million|tree_roundtrip_full|cli_import_servers|library_many_forks|busy_restart"),
     ]),
-    "peers": integration(10, "hosts that form, join and grow a cluster, in network namespaces", PEERS, [some(5, PEERS)]),
-    "manual": integration(10, "the procedures of the manual, as they are printed", MANUAL, [MANUAL]),
+    "peers": integration(5, "hosts that form, join and grow a cluster, in network namespaces", PEERS, [some(5, PEERS)]),
+    "manual": integration(2, "the procedures of the manual, as they are printed", MANUAL, [MANUAL]),
     "hosts-1": host_sweep(55, "the sweep of stop orders", "stop_order_clean", "stop_order_other"),
-    "hosts-2": host_sweep(25, "the sweep of disk states at boot, also under the systemd units", "disk_states", "disk_states_units"),
+    "hosts-2": host_sweep(6, "the sweep of disk states at boot, also under the systemd units", "disk_states", "disk_states_units"),
     "overload": Part(30, "full links, disks and CPUs under every kind of load",
                      [some(None, long_tests("overload", alone), "overload_lasting")], [named("overload_sampled", alone)], ()),
     "overload-lasting": Part(30, "minutes of overload by real applications",
                              [Step("long cells", "release", "-R ^overload_lasting$", alone)], [named("overload_lasting_sampled", alone)], ()),
-    "faults": integration(30, "full and corrupt disks; the checks of catena-chaos; a short endurance run", FAULTS, [
+    "faults": integration(21, "full and corrupt disks; the checks of catena-chaos; a short endurance run", FAULTS, [
         some(10, FAULTS, f"{SOAKS}|endurance"),
     ]),
-    "disks-1": disk_sweep(35, "on all three hosts, before a start", "all_start", "all"),
-    "disks-2": disk_sweep(50, "on all three hosts, while they run", "all_running", "all"),
+    "disks-1": disk_sweep(25, "on all three hosts, before a start", "all_start", "all"),
+    "disks-2": disk_sweep(33, "on all three hosts, while they run", "all_running", "all"),
     "disks-3": disk_sweep(50, "on the only host; samples on btrfs and XFS", "only_start|only_running|btrfs|xfs", "only|btrfs|xfs"),
     "s3": integration(38, "all S3 clients; the sweep of rules; the gateway under load and while nodes are killed", S3, [
         named("s3_sweep_sampled_[0-9]", few_wait),
@@ -223,7 +223,7 @@ PARTS = {
     "planted-chaos": Part(45, "catena-chaos has to notice bugs that are planted in real processes", [
         Step("planted bugs in real processes", "planted", "-R ^planted_chaos_all_", all_three),
     ], [named("planted_chaos_sampled_[0-9]", all_three, "planted")]),
-    "coding": Part(35, "erasure coding: lost holders, operations, bad input, and pairs of faults", [
+    "coding": Part(24, "erasure coding: lost holders, operations, bad input, and pairs of faults", [
         CODING,
         Step("coding under faults", "release", "-R ^chaos_coding_ -LE ^sampled$", few_wait),
     ], [named("chaos_coding_sampled", few_wait), some(7, CODING, "coding_(old_clients|released_store)")]),
