@@ -430,6 +430,7 @@ START_TEST(acknowledged_writes_survive_and_reads_are_never_stale)
 {
     for (uint64_t seed = 1; seed <= SEEDS; seed++)
         run_seed(seed, number_from("CATENA_STEPS", STEPS));
+    run_seed(894620089, STEPS); /* a delete without an answer removes an upload */
     /* Lives in which nothing happens prove nothing. */
     ck_assert_uint_gt(totals.writes, SEEDS * 200);
     ck_assert_uint_gt(totals.reads, SEEDS * 100);

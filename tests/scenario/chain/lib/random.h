@@ -61,6 +61,7 @@ struct attempt {
 struct key_state {
     struct origin floor; /* newest version acknowledged or read */
     bool is_absent;      /* that version is a delete */
+    bool was_missed;     /* by the latest read, perhaps because of a delete that got no answer */
 };
 
 /* A row as a client knows it. */

@@ -44,6 +44,7 @@ static void check_absence(const struct attempt *attempt, uint32_t chain, uint32_
     struct origin floor = attempt->floors[key];
     EXPECT(origin_is_none(floor) || attempt->are_absent[key] || may_be_deleted(chain, key, floor),
            "chain %u key %u shows as absent, but %llu.%llu was there", chain, key, O(floor));
+    h->keys[chain][key].was_missed = true;
 }
 
 static void check_version(const struct attempt *attempt, uint32_t chain, uint32_t key,
@@ -55,6 +56,7 @@ static void check_version(const struct attempt *attempt, uint32_t chain, uint32_
            "stale read of chain %u key %u: %llu.%llu after %llu.%llu", chain, key, O(version),
            O(floor));
     raise_floor(&h->keys[chain][key], version, false);
+    h->keys[chain][key].was_missed = false;
 }
 
 /* Chunks are there as long as the object row is, and for a while longer. */
@@ -439,7 +441,7 @@ void check_chunks(uint32_t node)
     for (uint32_t i = 1; i < h->ops_count; i++) {
         const struct op *op = &h->ops[i];
         const struct key_state *key = &h->keys[op->chain][op->key];
-        if (op->kind == OP_UPLOAD && op->has_version && !key->is_absent &&
+        if (op->kind == OP_UPLOAD && op->has_version && !key->was_missed &&
             origin_compare(key->floor, op->version) == 0 &&
             world_view(h->world, node, op->chain).role != CN_ROLE_NONE)
             check_chunks_of(node, op->chain, i, op->chunks);
