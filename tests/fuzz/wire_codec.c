@@ -6,6 +6,7 @@
 
 #include "base/text.h"
 #include "tests/fuzz/fuzz.h"
+#include "tests/lib/wire_header.h"
 #include "tests/lib/wire_random.h"
 #include "wire/codec/codec.h"
 #include "wire/schema.h"

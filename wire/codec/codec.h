@@ -21,9 +21,6 @@
 enum err wire_encode(const struct wire_message *message, uint8_t *out, size_t size,
                      size_t *ret_bytes);
 
-/* The same into a buffer of its own. ERR_OK or ERR_TOO_LARGE. */
-enum err wire_encode_buf(const struct wire_message *message, struct buf **ret_header);
-
 /* Reads a header. With `keep`, the buffer that the header lies in, byte strings of the message
  * point into it and the message holds a reference; with NULL they are copied. payload is NULL in
  * the result. On an error *ret_message is untouched.

@@ -212,23 +212,3 @@ enum err wire_encode(const struct wire_message *message, uint8_t *out, size_t si
     *ret_bytes = encoder.used;
     return encoder.used > size ? ERR_NO_SPACE : ERR_OK;
 }
-
-enum err wire_encode_buf(const struct wire_message *message, struct buf **ret_header)
-{
-    enum { GUESS_BYTES = 512 };
-    size_t bytes = 0;
-    struct buf *header = buf_new(GUESS_BYTES);
-    enum err err = wire_encode(message, header->data, GUESS_BYTES, &bytes);
-    if (err == ERR_NO_SPACE) {
-        buf_unref(header);
-        header = buf_new(bytes);
-        err = wire_encode(message, header->data, bytes, &bytes);
-    }
-    if (err != ERR_OK) {
-        buf_unref(header);
-        return err;
-    }
-    header->length = bytes;
-    *ret_header = header;
-    return ERR_OK;
-}

@@ -18,6 +18,7 @@
 #include <unistd.h>
 
 #include "base/prng.h"
+#include "tests/lib/wire_header.h"
 #include "tests/lib/wire_random.h"
 #include "wire/codec/codec.h"
 

@@ -2,6 +2,7 @@
  */
 #include <stdlib.h>
 
+#include "tests/lib/wire_header.h"
 #include "tests/scenario/chain/lib/chain_assert.h"
 #include "tests/scenario/chain/lib/world_multi.h"
 #include "wire/codec/codec.h"

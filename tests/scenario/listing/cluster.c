@@ -8,6 +8,7 @@
 #include "chainnode/core/format/work.h"
 #include "placement/placement.h"
 #include "tests/lib/kv_memory.h"
+#include "tests/lib/wire_header.h"
 #include "wire/codec/codec.h"
 
 enum { BUCKET = 1, EPOCH = 1, MAP_VERSION = 1, START_US = 1000000 };

@@ -9,6 +9,7 @@
 
 #include "base/bytes.h"
 #include "base/text.h"
+#include "tests/lib/wire_header.h"
 #include "wire/codec/codec.h"
 
 double harness_seconds(void)

@@ -6,6 +6,7 @@
 #include "base/prng.h"
 #include "base/text.h"
 #include "harness.h"
+#include "tests/lib/wire_header.h"
 #include "tests/lib/wire_random.h"
 #include "wire/codec/codec.h"
 

@@ -1,6 +1,7 @@
 #include <check.h>
 #include <stdlib.h>
 
+#include "tests/lib/wire_header.h"
 #include "tests/lib/wire_random.h"
 #include "wire/codec/codec.h"
 #include "wire/schema.h"
