@@ -31,6 +31,19 @@ static uint64_t epoch_of(const struct cn_chain *chain, uint64_t cursor)
     return is_known ? epoch : 0;
 }
 
+/* For a stamp from before a restore: its epoch if `near` is of the same generation, else the end
+ * of its generation. 0: the cursor has no such stamp. */
+static uint64_t earlier_epoch_of(const struct cn_chain *chain, uint64_t cursor, uint64_t near)
+{
+    uint64_t restores =
+        (chain->epoch / WIRE_GENERATION_STEP - (cursor >> EPOCH_BITS)) & (STAMP_MASK >> EPOCH_BITS);
+    uint64_t start = wire_generation_start(chain->epoch) - restores * WIRE_GENERATION_STEP;
+    if (cursor < STAMPED || restores == 0 || start > chain->epoch)
+        return 0;
+    return wire_generation_start(near) == start ? near + (uint64_t)(int16_t)(cursor - near)
+                                                : start + WIRE_GENERATION_STEP - 1;
+}
+
 static bool uses_stamps(const struct cn_core *core, uint64_t cursor)
 {
     return core->features >= FEATURES_CURSOR_EPOCHS || cursor >= STAMPED;
@@ -62,17 +75,18 @@ enum err cn_cursor_check(struct cn_core *core, const struct cn_chain *chain, uin
         return ERR_HISTORY_GONE;
     if (!uses_stamps(core, cursor) || PLANTED(R158_RESTART_IGNORED))
         return ERR_OK;
-    uint64_t epoch = epoch_of(chain, cursor);
-    bool may_be_shorter = false;
+    uint64_t current = epoch_of(chain, cursor);
+    uint64_t shorter = 0; /* the cursor's epoch, if a restart's position is in it */
     for (uint32_t i = 0; i < chain->row.restarts_count; i++) {
         const struct wire_restart *restart = &chain->row.restarts[i];
+        uint64_t epoch = current != 0 ? current : earlier_epoch_of(chain, cursor, restart->epoch);
         if (restart->epoch <= epoch)
             continue;
         if (epoch == 0 || restart->position.epoch < epoch)
             return ERR_HISTORY_GONE;
-        may_be_shorter = may_be_shorter || restart->position.epoch == epoch;
+        shorter = restart->position.epoch == epoch ? epoch : shorter;
     }
-    return may_be_shorter ? check_age(core, chain, bucket, ledger, number, epoch) : ERR_OK;
+    return shorter != 0 ? check_age(core, chain, bucket, ledger, number, shorter) : ERR_OK;
 }
 
 /* The lowest stamp that is true disturbs the fewest watchers. So a cursor that stands still keeps

@@ -189,11 +189,16 @@ START_TEST(a_cursor_without_a_stamp_lasts_until_a_restart)
 }
 END_TEST
 
+static void restore_masters(const char *members)
+{
+    world->rows[0].epoch += WIRE_GENERATION_STEP + 70000;
+    reconfigure(members);
+}
+
 START_TEST(cursors_outlast_a_restore_of_the_masters_and_notice_a_later_restart)
 {
     uint64_t cursor = open_watch();
-    world->rows[0].epoch += WIRE_GENERATION_STEP + 70000;
-    reconfigure("12");
+    restore_masters("12");
     put_each("c");
     ck_assert_str_eq(read_on(&cursor), "c");
     uint64_t valid = cursor;
@@ -204,6 +209,61 @@ START_TEST(cursors_outlast_a_restore_of_the_masters_and_notice_a_later_restart)
     put_each("ef");
     assert_gone(0, cursor);
     ck_assert_str_eq(read_on(&valid), "ef");
+}
+END_TEST
+
+static void check_restart_before_restore(void)
+{
+    uint64_t before = open_watch();
+    reconfigure("1");
+    put_each("c");
+    uint64_t saw_lost = open_watch();
+    restart_from(0, 2);
+    put_each("d");
+    uint64_t after = open_watch();
+    restore_masters("2");
+    restore_masters("2");
+    put_each("e");
+    assert_gone(0, saw_lost);
+    ck_assert_str_eq(read_on(&before), "de");
+    ck_assert_str_eq(read_on(&after), "e");
+}
+
+START_TEST(a_restore_does_not_change_which_cursors_an_earlier_restart_ends)
+{
+    check_restart_before_restore();
+}
+END_TEST
+
+START_TEST(nor_does_it_if_the_restart_followed_another_restore)
+{
+    restore_masters("12");
+    put_each("b");
+    check_restart_before_restore();
+}
+END_TEST
+
+START_TEST(a_cursor_from_before_a_restore_outlasts_a_restart_from_a_replica_that_wrote_after_it)
+{
+    uint64_t cursor = open_watch();
+    restore_masters("12");
+    put_each("c");
+    reconfigure("1");
+    put_each("d");
+    restart_from(0, 2);
+    ck_assert_str_eq(read_on(&cursor), "c");
+}
+END_TEST
+
+START_TEST(a_cursor_from_before_a_restore_notices_a_restart_from_a_replica_that_left_before_it)
+{
+    reconfigure("1");
+    put_each("c");
+    uint64_t cursor = open_watch();
+    restore_masters("1");
+    restart_from(0, 2);
+    put_each("de");
+    assert_gone(0, cursor);
 }
 END_TEST
 
@@ -261,6 +321,10 @@ int main(void)
         below_level_10_a_cursor_is_the_bare_number,
         a_cursor_without_a_stamp_lasts_until_a_restart,
         cursors_outlast_a_restore_of_the_masters_and_notice_a_later_restart,
+        a_restore_does_not_change_which_cursors_an_earlier_restart_ends,
+        nor_does_it_if_the_restart_followed_another_restore,
+        a_cursor_from_before_a_restore_outlasts_a_restart_from_a_replica_that_wrote_after_it,
+        a_cursor_from_before_a_restore_notices_a_restart_from_a_replica_that_left_before_it,
         half_a_replica_is_verified_after_its_pending_entries_are_applied,
     };
     return fixture_run("chain_restart_feeds", tests, ARRAY_COUNT(tests), set_up);

@@ -13,6 +13,7 @@
 #include "tests/sim/event/events.h"
 #include "tests/sim/workload/topic.h"
 #include "tests/sim/workload/workload.h"
+#include "wire/generation.h"
 
 enum { WATCHERS_MAX = 2, POLLS_MAX = 32, LOOK_US = 60000, DOZE_US = 4000000, WAIT_MS_MAX = 1500 };
 
@@ -208,18 +209,21 @@ static void listed(void *self, const struct cl_effect *effect)
     look(self);
 }
 
-/* R158: after a restore, any restart in a chain's configuration ends older watches, also one that
- * the restore has recorded itself (R164). So it does for a cursor without an epoch, once cursors
- * have one: nothing tells whether that is from before the restart. */
+/* R158. A restore records a restart that nobody ordered if it gives up a node (R164). Nothing tells
+ * whether a cursor without an epoch is from before a restart. */
 static bool may_be_ended_by_restart(const struct watch *watch)
 {
-    bool is_undated = events_include_restore() ||
-                      (watch->had_bare_cursor && orders_features() >= FEATURES_CURSOR_EPOCHS);
+    bool is_bare = watch->had_bare_cursor && orders_features() >= FEATURES_CURSOR_EPOCHS;
     if (excused(EXCUSE_RESTART_WATCH, any_restarted_since(watch->opened_us)))
         return true;
-    for (uint32_t chain = 0; is_undated && orders_chain(chain) != NULL; chain++)
-        if (excused(EXCUSE_UNDATED_WATCH, orders_chain(chain)->restarts_count > 0))
-            return true;
+    for (uint32_t chain = 0; orders_chain(chain) != NULL; chain++) {
+        for (uint32_t i = 0; i < orders_chain(chain)->restarts_count; i++) {
+            const struct wire_restart *restart = &orders_chain(chain)->restarts[i];
+            bool is_of_restore = restart->position.epoch < wire_generation_start(restart->epoch);
+            if (excused(EXCUSE_UNDATED_WATCH, is_bare || is_of_restore))
+                return true;
+        }
+    }
     return false;
 }
 
