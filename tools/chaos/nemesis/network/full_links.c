@@ -19,22 +19,28 @@ static const char bucket[] = "chaos-links";
 
 struct uploader {
     pthread_t thread;
-    struct catena_client *client;
+    const struct catena_options *options;
     struct probe probe;
     uint64_t until_us;
     uint32_t stored;
+    char error[256]; /* of its last call */
     bool is_started;
 };
 
+/* It makes at least one put, however long the full links delay its connection. */
 static void *upload(void *context)
 {
     struct uploader *uploader = context;
-    enum catena_status status = CATENA_OK;
-    while (clock_monotonic_us() < uploader->until_us &&
-           (status == CATENA_OK || probe_is_transient(status))) {
-        status = probe_try_put(uploader->client, &uploader->probe);
+    struct catena_client *client = NULL;
+    enum catena_status status = catena_open(uploader->options, &client);
+    for (bool goes_on = status == CATENA_OK; goes_on;) {
+        status = probe_try_put(client, &uploader->probe);
         uploader->stored += status == CATENA_OK;
+        goes_on = clock_monotonic_us() < uploader->until_us &&
+                  (status == CATENA_OK || probe_is_transient(status));
     }
+    (void)text_format(uploader->error, sizeof uploader->error, "%s", catena_error_text());
+    catena_close(client);
     return NULL;
 }
 
@@ -54,16 +60,15 @@ static uint32_t fill_links(struct rig *rig, struct uploader *uploaders)
     limit_servers(rig, RATE_MBIT);
     uint64_t until_us = clock_monotonic_us() + FULL_US;
     for (struct uploader *next = uploaders; next < uploaders + UPLOADERS; next++) {
-        *next = (struct uploader){.probe = probe_new(bucket, "large", OBJECT_BYTES),
+        *next = (struct uploader){.options = &options,
+                                  .probe = probe_new(bucket, "large", OBJECT_BYTES),
                                   .until_us = until_us};
-        next->is_started = catena_open(&options, &next->client) == CATENA_OK &&
-                           pthread_create(&next->thread, NULL, upload, next) == 0;
+        next->is_started = pthread_create(&next->thread, NULL, upload, next) == 0;
     }
     (void)rig_wait(rig, FULL_US);
     for (struct uploader *next = uploaders; next < uploaders + UPLOADERS; next++) {
         if (next->is_started)
             (void)pthread_join(next->thread, NULL);
-        catena_close(next->client);
         stored += next->stored;
     }
     limit_servers(rig, 0);
@@ -106,12 +111,10 @@ static void judge(struct rig *rig, const struct uploader *uploaders, uint64_t ep
     (void)rig_expect(rig, PROMISE_LOAD, epochs == epochs_before,
                      "chains were reconfigured %llu times, although links were only full",
                      (unsigned long long)(epochs - epochs_before));
-    uint32_t starved = 0;
     for (uint32_t i = 0; i < UPLOADERS; i++)
-        starved += uploaders[i].stored == 0;
-    (void)rig_expect(rig, PROMISE_ANSWERED, starved == 0,
-                     "%u of %u clients stored no object through the full links", starved,
-                     UPLOADERS);
+        (void)rig_expect(rig, PROMISE_ANSWERED, uploaders[i].stored > 0,
+                         "a client stored no object through the full links: %s",
+                         uploaders[i].error);
 }
 
 static bool prepare(struct rig *rig)
