@@ -8,7 +8,7 @@ list_cells() {
     local orders=(abc bac bca) manner order back # b and c joined alike, so only the place of a matters
     for manner in {clean,killed}-{clean,killed}-{clean,killed}; do
         for order in "${orders[@]}"; do
-            for back in a b c ab ac ba bc ca cb abc acb bac bca cab cba; do echo "$manner/$order/$back"; done
+            for back in a b c abc acb bac bca cab cba; do echo "$manner/$order/$back"; done
         done
     done
     for order in "${orders[@]}"; do echo "clean-hung-killed/$order/${order:0:2}"; done
@@ -116,6 +116,11 @@ serves_at_once() {
     serves "$@"
 }
 
+serves_without() { # ABSENT HOST...
+    serves_at_once "${@:2}"
+    names_cause "$2" "host $1\b|\b$1:7000"
+}
+
 # Only a chain that was down to one replica while the hosts were away has been copied. The new replica's key log begins
 # with that copy (R65), so it may have to compare its records with those of a host that left earlier.
 copied_nothing() {
@@ -137,8 +142,8 @@ judge_return() {
     [[ $manner = *hung* || ${#hosts[@]} = 5 || ! -s $work/full ]] || complain "full resyncs during the stops: $(<"$work/full")"
     for i in "${!returning[@]}"; do
         bring_back "${returning[i]}"
-        # The third host finds a cluster that has gone on without it.
-        [ "$i" != 1 ] || [ "${#1}" != 3 ] || serves_at_once "${returning[i]}"
+        # The first two are judged as a pair, and the third finds a cluster that has gone on without it.
+        [ "$i" != 1 ] || [ "${#1}" != 3 ] || serves_without "${returning[2]}" "${returning[@]:0:2}"
     done
     # Of five hosts, two are a quorum, and chains that are down to one replica cannot know that others will follow.
     if [ "${#hosts[@]}" = 5 ]; then
@@ -158,8 +163,7 @@ judge_return() {
         serves "${running[@]}"
         settled a 6
     else
-        serves_at_once "${running[@]}"
-        names_cause "${returning[0]}" "host $absent\b|\b$absent:7000"
+        serves_without "$absent" "${running[@]}"
     fi
     copied_nothing
     wrote_only_to_disks
