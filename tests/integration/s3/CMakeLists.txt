@@ -77,6 +77,6 @@ set_tests_properties(s3_many_uploads s3_copy_5gb PROPERTIES RESOURCE_LOCK disk_s
 set_tests_properties(s3_memory s3_many_uploads s3_clients_all PROPERTIES COST 1000)
 
 set_tests_properties(s3_clients s3_clients_boto3 PROPERTIES COST 700)
-# Its clients are CPU-bound: beside five other tests, a step takes five times as long and exceeds its limit.
-set_tests_properties(s3_protocol PROPERTIES COST 600 RUN_SERIAL TRUE)
+# Their clients are CPU-bound: beside other tests, a step takes five times as long and exceeds its limit.
+set_tests_properties(s3_protocol s3_protocol_https PROPERTIES COST 600 RUN_SERIAL TRUE)
 set_tests_properties(s3_gateway PROPERTIES COST 400)

@@ -4,6 +4,10 @@
 # shellcheck source=tests/integration/lib/gateways.sh
 . "$(dirname "$0")/../lib/gateways.sh"
 
+if [[ $2 = s3_atomic_long* ]]; then # Debian's boto3 has no RenameObject
+    [ -d "$repository/build/clients/pip/boto3" ] || skip "pip could not install boto3"
+    PYTHONPATH=$repository/build/clients/pip:$PYTHONPATH
+fi
 cat >>"$work/keys" <<'KEYS'
 key WRITER secret-of-the-test *:write
 key READER secret-of-the-test *:read
