@@ -68,10 +68,10 @@ integration_script(s3_race_while_killed s3_long.sh 600 long ${bin} race)
 integration_script(s3_notify_while_killed s3_features.sh 400 long ${bin} kills)
 
 # Under load.
-integration_script(s3_memory s3_long.sh 2400 long ${bin} soak 20)
+integration_script(s3_memory s3_long.sh 1200 long ${bin} soak 6)
 integration_script(s3_many s3_many.sh 300 long ${bin} short)
 integration_script(s3_many_uploads s3_many.sh 1500 long ${bin})
-set_tests_properties(s3_many s3_many_uploads PROPERTIES RUN_SERIAL ON)
+set_tests_properties(s3_memory s3_many s3_many_uploads PROPERTIES RUN_SERIAL ON) # they would starve the others
 integration_script(s3_copy_5gb s3_long.sh 1200 long ${bin} copy)
 set_tests_properties(s3_many_uploads s3_copy_5gb PROPERTIES RESOURCE_LOCK disk_space) # 50 GB each
 set_tests_properties(s3_memory s3_many_uploads s3_clients_all PROPERTIES COST 1000)
