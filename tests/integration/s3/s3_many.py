@@ -2,7 +2,8 @@
 """Many uploads at once are ordinary load. Usage: s3_many.py URL PID COUNT MIB MEMORY_MIB
 
 COUNT uploads of MIB MiB begin together: all succeed, one after the other, small requests of others do not queue behind
-them, and the gateway (PID) stays below MEMORY_MIB, also while as many clients ask for what was stored and do not read it."""
+them, and the gateway (PID) stays below MEMORY_MIB, also while as many clients ask for what was stored and do not read it.
+An upload that gets SlowDown after the documented wait is repeated, as SDKs do."""
 
 import multiprocessing
 import os
@@ -23,6 +24,7 @@ client = Client(sys.argv[1], "AKIATEST", SECRET)
 # A small request shares the disks with the uploads that are in progress, so its latency follows the disks' speed. One that takes longer
 # than PROMPT_MS is therefore judged by how much was uploaded meanwhile.
 PROMPT_MS, UPLOADS_AHEAD_MAX = 50, 4
+SLOW_DOWN_SECONDS = 45
 
 
 def rss():
@@ -87,19 +89,30 @@ def connect(request):
 def upload(source):
     """Returns the answers' status lines, and when they came."""
     waiting, sent, answers, ends = selectors.DefaultSelector(), {}, [], []
-    for i in range(count):
-        connection = connect(head("PUT", f"o{i}", size))
-        sent[connection] = 0
+    attempts = {}
+
+    def begin(name):
+        begun = time.monotonic()
+        connection = connect(head("PUT", name, size))
+        sent[connection], attempts[connection] = 0, (name, begun)
         waiting.register(connection, selectors.EVENT_READ | selectors.EVENT_WRITE)
+
+    for i in range(count):
+        begin(f"o{i}")
     while sent:
         for key, events in waiting.select(60) or sys.exit("nothing moves for a minute"):
             connection = key.fileobj
             if events & selectors.EVENT_READ:
-                answers.append(connection.recv(4096).split(b"\r\n")[0])
-                ends.append(time.monotonic())
+                answer = connection.recv(4096).split(b"\r\n")[0]
                 waiting.unregister(connection)
                 connection.close()
                 del sent[connection]
+                name, begun = attempts.pop(connection)
+                if b" 503 " in answer and time.monotonic() - begun >= SLOW_DOWN_SECONDS:
+                    begin(name)
+                else:
+                    answers.append(answer)
+                    ends.append(time.monotonic())
                 continue
             try:
                 sent[connection] += os.sendfile(connection.fileno(), source, sent[connection], min(262144, size - sent[connection]))
