@@ -173,7 +173,7 @@ PARTS = {
     ]),
     "peers": integration(5, "hosts that form, join and grow a cluster, in network namespaces", PEERS, [some(5, PEERS)]),
     "manual": integration(2, "the procedures of the manual, as they are printed", MANUAL, [MANUAL]),
-    "hosts-1": host_sweep(55, "the sweep of stop orders", "stop_order_clean", "stop_order_other"),
+    "hosts-1": host_sweep(30, "the sweep of stop orders", "stop_order_clean", "stop_order_other"),
     "hosts-2": host_sweep(6, "the sweep of disk states at boot, also under the systemd units", "disk_states", "disk_states_units"),
     "overload": Part(30, "full links, disks and CPUs under every kind of load",
                      [some(None, long_tests("overload", alone), "overload_lasting")], [named("overload_sampled", alone)], ()),
@@ -185,7 +185,7 @@ PARTS = {
     "disks-1": disk_sweep(25, "on all three hosts, before a start", "all_start", "all"),
     "disks-2": disk_sweep(33, "on all three hosts, while they run", "all_running", "all"),
     "disks-3": disk_sweep(50, "on the only host; samples on btrfs and XFS", "only_start|only_running|btrfs|xfs", "only|btrfs|xfs"),
-    "s3": integration(38, "all S3 clients; the sweep of rules; the gateway under load and while nodes are killed", S3, [
+    "s3": integration(30, "all S3 clients; the sweep of rules; the gateway under load and while nodes are killed", S3, [
         named("s3_sweep_sampled_[0-9]", few_wait),
         some(6, S3, "s3_(sweep_all|clients_all|memory|many_uploads|copy_5gb|atomic_long|terraform)|console|sts_iceberg"),
     ]),
@@ -227,7 +227,7 @@ PARTS = {
         CODING,
         Step("coding under faults", "release", "-R ^chaos_coding_ -LE ^sampled$", few_wait),
     ], [named("chaos_coding_sampled", few_wait), some(7, CODING, "coding_(old_clients|released_store)")]),
-    "soak": Part(48, "catena-chaos with pairs of faults and of events; random operations on mounts", [
+    "soak": Part(47, "catena-chaos with pairs of faults and of events; random operations on mounts", [
         Step("soak", "release", f"-R ^({SOAK})$", all_three),
     ], [named("(chaos_(pairs|bank|campaign)|mount_model)_sampled", all_three)]),
 }
