@@ -11,9 +11,9 @@ bool bucket_name_is_possible(struct slice name)
         return false;
     for (size_t i = 0; i < name.length; i++) {
         uint8_t c = name.data[i];
-        bool is_alphanumeric = (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9');
-        bool is_inner = i > 0 && i + 1 < name.length && (c == '.' || c == '-');
-        if (!is_alphanumeric && !is_inner)
+        if ((c >= 'a' && c <= 'z') || (c >= '0' && c <= '9'))
+            continue;
+        if (i == 0 || i + 1 == name.length || (c != '.' && c != '-'))
             return false;
     }
     return true;
