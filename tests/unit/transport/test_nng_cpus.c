@@ -26,13 +26,14 @@ static void allow_one_cpu(void)
 
 START_TEST(nng_starts_threads_for_the_allowed_cpus)
 {
-    enum { FOR_ONE_CPU = 10, OF_SANITIZER = 1 }; /* two CPUs get 13 */
+    /* Two CPUs get three more. nng 1.5.2 has a timer thread, and 1.11 has none. */
+    enum { FOR_ONE_CPU = 9, TIMER = 1, OF_SANITIZER = 1 };
     long online = sysconf(_SC_NPROCESSORS_ONLN);
     allow_one_cpu();
     size_t before = count_threads();
     thread_room_start_nng();
     ck_assert_uint_ge(count_threads() - before, FOR_ONE_CPU);
-    ck_assert_uint_le(count_threads() - before, FOR_ONE_CPU + OF_SANITIZER);
+    ck_assert_uint_le(count_threads() - before, FOR_ONE_CPU + TIMER + OF_SANITIZER);
     ck_assert_int_eq(sysconf(_SC_NPROCESSORS_ONLN), online);
 }
 END_TEST
