@@ -1,5 +1,6 @@
 """An ext4 file system in a sparse image, which can lose its power and get bad sectors."""
 
+import contextlib
 import fcntl
 import functools
 import json
@@ -35,6 +36,8 @@ class Disk:
         if self.bad_disk:
             self.bad_mount.mkdir(exist_ok=True)
             self.bad_server = subprocess.Popen([self.bad_disk, "--write-through", self.bad_mount, self.image])
+            with contextlib.suppress(PermissionError):  # a real disk does not wait for a CPU
+                os.sched_setscheduler(self.bad_server.pid, os.SCHED_RR, os.sched_param(1))
             wait_until("bad_disk serves", self.source.exists)
         device = run("losetup", "--find", "--show", "--sector-size", SECTOR, f"--direct-io={'off' if self.bad_disk else 'on'}", self.source).strip()
         try:
