@@ -2,6 +2,7 @@
 
 #include "base/bytes.h"
 #include "base/features.h"
+#include "base/generic/u64.h"
 #include "base/hash.h"
 #include "chainnode/core/chunks/purge.h"
 #include "chainnode/core/chunks/references.h"
@@ -30,11 +31,13 @@
 #include "chainnode/core/types/spaces.h"
 #include "placement/placement.h"
 
-/* At most 25,600 rows and 50 MiB a second: clients hardly notice it. */
+/* At most 25,600 rows and 50 MiB a second. */
 enum {
-    ROWS_AT_ONCE = 256,
-    BYTES_AT_ONCE = 524288,
+    ROWS_MIN = 16,
+    ROWS_MAX = 256,
+    BYTES_PER_ROW = 2048,
     PAUSE_US = 10000,
+    LATE_US = 100000,
     FAILURES_MAX = 3,
     AGAIN_US = 1000000
 };
@@ -438,7 +441,7 @@ static enum err copy_taken(struct cn_core *core, const struct cn_chain *chain,
 static enum err copy(struct cn_core *core, struct cn_chain *chain, struct kv_batch *batch)
 {
     struct cn_twin *twin = chain->twin;
-    struct budget budget = {.rows = ROWS_AT_ONCE, .bytes = BYTES_AT_ONCE};
+    struct budget budget = {.rows = twin->rows, .bytes = twin->rows * BYTES_PER_ROW};
     enum err err = ERR_OK;
     while (err == ERR_OK && !is_spent(&budget) && cn_twin_family(twin->step) != CN_FAMILY_COUNT) {
         if (twin->has_value)
@@ -488,6 +491,7 @@ static enum err sweep(struct cn_core *core, struct cn_chain *chain, struct kv_ba
         return ERR_OK;
     twin->step = 0;
     twin->cursor = cn_key_chain(chain->id);
+    twin->rows = 0;
     twin->is_swept = true;
     twin->begun_lsn = chain->applied.lsn;
     return ERR_OK;
@@ -525,6 +529,9 @@ void cn_twin_copy(struct cn_core *core, struct cn_job_batch *out)
         return;
     struct cn_chain *chain = core->splitting;
     struct cn_twin *twin = chain->twin;
+    /* Clients wait for each step, and each row may be a read from a slow disk. */
+    bool is_late = core->now_us - twin->due_us > LATE_US;
+    twin->rows = u64_max(ROWS_MIN, u64_min(ROWS_MAX, is_late ? twin->rows / 2 : twin->rows * 2));
     twin->due_us = core->now_us + PAUSE_US;
     twin->batches++;
     out->chain = twin->half;

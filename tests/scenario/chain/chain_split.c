@@ -4,6 +4,7 @@
 
 #include "chainnode/core/format/rows_codec.h"
 #include "chainnode/core/state/state.h"
+#include "chainnode/core/state/twin_state.h"
 #include "chainnode/core/types/verified.h"
 #include "placement/placement.h"
 #include "tests/lib/chunk_census.h"
@@ -626,6 +627,40 @@ START_TEST(who_is_taken_out_of_the_half_does_not_read_by_the_whole_chain)
 }
 END_TEST
 
+/* The most records that one step passes on node 1, if each takes its loop `record_us`. */
+static uint64_t largest_step(uint64_t record_us)
+{
+    for (unsigned i = 0; i < 4 * KEYS; i++) {
+        world_put(world, 0, name_of(i), "value");
+        world_run(world);
+    }
+    world_prepare(world);
+    const struct cn_chain *chain = cn_chain_get(world->nodes[1].core, 0);
+    uint64_t passed = 0;
+    uint64_t largest = 0;
+    for (unsigned i = 0; i < 10000 && !world_is_prepared(world); i++) {
+        world_advance(world, 10000);
+        uint64_t step = chain->twin == NULL ? 0 : chain->twin->seen.rows - passed;
+        passed += step;
+        largest = step > largest ? step : largest;
+        world->now_us += step * record_us;
+    }
+    ck_assert(world_is_prepared(world));
+    return largest;
+}
+
+START_TEST(a_copy_from_a_slow_disk_takes_small_steps)
+{
+    ck_assert_uint_le(largest_step(10000), 16);
+}
+END_TEST
+
+START_TEST(a_copy_from_a_fast_disk_takes_large_steps)
+{
+    ck_assert_uint_ge(largest_step(10), 128);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("chain_split");
@@ -652,6 +687,8 @@ int main(void)
     tcase_add_test(tests, rows_of_the_other_half_stay_until_it_works);
     tcase_add_test(tests, rows_of_the_other_half_stay_while_it_is_down_on_other_nodes);
     tcase_add_test(tests, who_is_taken_out_of_the_half_does_not_read_by_the_whole_chain);
+    tcase_add_test(tests, a_copy_from_a_slow_disk_takes_small_steps);
+    tcase_add_test(tests, a_copy_from_a_fast_disk_takes_large_steps);
     suite_add_tcase(suite, tests);
     SRunner *runner = srunner_create(suite);
     srunner_run_all(runner, CK_NORMAL);
