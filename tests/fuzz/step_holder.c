@@ -136,7 +136,7 @@ static void heal_and_check(void)
     }
     group_wait(3);
     scrub(group.slots[1].node);
-    group_wait(7);
+    group_wait(10); /* an audit that missed an answer is repeated ten seconds after its end */
     for (unsigned slot = 0; slot < GROUP_WIDTH; slot++) {
         uint32_t id = group.slots[slot].node;
         struct cn_fragment_counts counts = group_counts(id);
