@@ -202,8 +202,8 @@ PARTS = {
         Step("", "release", "-L ^long$ -R ^bench_(mixed|transactions|shapes|coding)$", few_wait, sample=1),
     ], ("bench", "release", "platforms", "containers")),
     "systems": platform(20, "the units under systemd; tools/quickstart on Debian 13", "systemd|debian_13", "systemd"),
-    "newest": platform(20, "unit tests with the newest gcc, RocksDB and nng", "newest", "newest_sampled"),
-    "arm64": platform(40, "unit tests for arm64 under qemu-user", "arm64", "arm64_sampled"),
+    "newest": platform(10, "unit tests with the newest gcc, RocksDB and nng", "newest", "newest_sampled"),
+    "arm64": platform(17, "unit tests for arm64 under qemu-user", "arm64", "arm64_sampled"),
     "sim": Part(15, "ten minutes of simulated clusters; determinism across compilers", [
         Step("simulator", "release", "-L ^long$ -LE ^sampled$ -R ^sim_"),
     ], [named("sim_(corrupt_)?sampled", none_wait)]),
