@@ -4,11 +4,6 @@
 #include "base/text.h"
 #include "wire/schema.h"
 
-bool wire_type_is_valid(unsigned type)
-{
-    return wire_schema_of(type) != NULL;
-}
-
 const char *wire_type_name(unsigned type)
 {
     switch (type) {

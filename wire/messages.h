@@ -704,7 +704,6 @@ void wire_message_release(struct wire_message *message);
 void wire_message_copy(const struct wire_message *message, struct wire_message *ret_copy);
 /* "PUT"; "UNKNOWN" outside the list. */
 const char *wire_type_name(unsigned type);
-bool wire_type_is_valid(unsigned type);
 /* The request id for messages that have one, else 0. */
 uint64_t wire_message_request(const struct wire_message *message);
 

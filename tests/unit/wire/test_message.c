@@ -11,13 +11,13 @@ START_TEST(every_type_has_a_name_and_a_schema)
     const enum wire_type *types = wire_types(&count);
     ck_assert_uint_gt(count, 30);
     for (uint32_t i = 0; i < count; i++) {
-        ck_assert(wire_type_is_valid(types[i]));
+        ck_assert(wire_schema_of(types[i]) != NULL);
         ck_assert_str_ne(wire_type_name(types[i]), "UNKNOWN");
         ck_assert_uint_gt(wire_schema_of(types[i])->field_count, 0);
     }
-    ck_assert(!wire_type_is_valid(WIRE_NONE));
-    ck_assert(!wire_type_is_valid(9));
-    ck_assert(!wire_type_is_valid(4000000000u));
+    ck_assert(wire_schema_of(WIRE_NONE) == NULL);
+    ck_assert(wire_schema_of(9) == NULL);
+    ck_assert(wire_schema_of(4000000000u) == NULL);
     ck_assert_str_eq(wire_type_name(9), "UNKNOWN");
     ck_assert_str_eq(wire_type_name(WIRE_PUT), "PUT");
 }

@@ -11,6 +11,7 @@
 #include "chainnode/io/node.h"
 #include "chainnode/io/obituary.h"
 #include "tests/lib/page_table.h"
+#include "wire/schema.h"
 
 enum { CONN_CLIENT = 1, CONN_NODE = 2, CONN_MASTER = 3, CONN_OTHER = 9, TYPES = 128 };
 
@@ -324,7 +325,7 @@ static void assert_only(uint64_t conn, const enum wire_type *types, size_t count
 {
     for (unsigned number = 1; number < TYPES; number++) {
         enum wire_type type = (enum wire_type)number;
-        if (!wire_type_is_valid(number) || type == WIRE_REFUSED || type == WIRE_CHUNK_GET ||
+        if (wire_schema_of(number) == NULL || type == WIRE_REFUSED || type == WIRE_CHUNK_GET ||
             (type == WIRE_FRAGMENT_GET && conn == CONN_CLIENT))
             continue;
         uint32_t steps = fake.steps;
@@ -670,7 +671,7 @@ START_TEST(page_says_who_sends_what_to_a_node)
                         "|---|---|---|---|---|---|---|\n");
     for (unsigned number = 1; number < TYPES; number++) {
         enum wire_type type = (enum wire_type)number;
-        if (!wire_type_is_valid(number) || type == WIRE_HELLO)
+        if (wire_schema_of(number) == NULL || type == WIRE_HELLO)
             continue;
         text_append(&table, "| `%s` |", wire_type_name(number));
         for (size_t i = 0; i < ARRAY_COUNT(columns); i++) {
@@ -698,7 +699,7 @@ START_TEST(masters_may_send_what_nodes_wait_for_and_nothing_else)
     static const enum wire_type types[] = {WIRE_BEAT_REPLY, WIRE_CONFIG, WIRE_DECIDED,
                                            WIRE_REFUSED};
     for (unsigned number = 1; number < TYPES; number++) {
-        if (!wire_type_is_valid(number))
+        if (wire_schema_of(number) == NULL)
             continue;
         uint32_t steps = fake.steps;
         receive_from_master((enum wire_type)number, false);

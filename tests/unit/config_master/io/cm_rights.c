@@ -7,6 +7,7 @@
 #include "tests/unit/base/suite.h"
 #include "tests/unit/config_master/server/masters.h"
 #include "wire/admin.h"
+#include "wire/schema.h"
 
 enum { OP_COUNT = WIRE_ADMIN_KEYS_BLOCK + 2 }; /* and one that does not exist yet */
 
@@ -193,7 +194,7 @@ START_TEST(page_says_who_sends_what_to_a_master)
     text_append(&text, "| to a master | master | node | gateway | operator | client |\n"
                        "|---|---|---|---|---|---|\n");
     for (unsigned type = 1; type < TYPES; type++) {
-        if (!wire_type_is_valid(type) || type == WIRE_HELLO)
+        if (wire_schema_of(type) == NULL || type == WIRE_HELLO)
             continue;
         text_append(&text, "| `%s` |", wire_type_name(type));
         for (size_t i = 0; i < ARRAY_COUNT(columns); i++) {
