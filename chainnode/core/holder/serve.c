@@ -181,22 +181,29 @@ void cn_recv_fragment_list(struct cn_core *core, const struct cn_event *event)
     }
 }
 
+static enum err list_names(const struct cn_core *core, const struct cn_slot_change *change,
+                           struct buf *names)
+{
+    size_t length = 0;
+    struct kv_scan scan = cn_slot_scan(core, &change->slot->name, CN_SCOPE_SLOT, change->after);
+    for (; length < names->length && cn_slot_scan_next(&scan); length += WIRE_STRIPE_NAME_BYTES)
+        memcpy(names->data + length, scan.key.data + CN_SCOPE_SLOT, WIRE_STRIPE_NAME_BYTES);
+    names->length = length;
+    return kv_scan_end(&scan);
+}
+
 static void answer_list(struct cn_core *core, const struct cn_slot_change *change)
 {
     const struct cn_slot *slot = change->slot;
     struct buf *names = buf_new((size_t)change->limit * WIRE_STRIPE_NAME_BYTES);
-    size_t length = 0;
-    struct kv_scan scan = cn_slot_scan(core, &slot->name, CN_SCOPE_SLOT, change->after);
-    for (; length < names->length && cn_slot_scan_next(&scan); length += WIRE_STRIPE_NAME_BYTES)
-        memcpy(names->data + length, scan.key.data + CN_SCOPE_SLOT, WIRE_STRIPE_NAME_BYTES);
-    names->length = length;
+    enum err err = change->limit == 0 ? ERR_OK : list_names(core, change, names);
     const struct wire_message answer = {.type = WIRE_FRAGMENT_LISTED,
                                         .u.fragment_listed = {.request = change->request,
                                                               .slot = slot->name.slot,
                                                               .epoch = change->epoch,
-                                                              .err = kv_scan_end(&scan),
+                                                              .err = err,
                                                               .sum = slot->sum.digests},
-                                        .payload = length > 0 ? names : NULL};
+                                        .payload = names->length > 0 ? names : NULL};
     cn_send_any(core, change->node, &answer);
     buf_unref(names);
 }

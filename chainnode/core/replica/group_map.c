@@ -65,8 +65,10 @@ static void install_page(struct cn_core *core, const struct wire_config *page)
             install_group(core, &page->groups[i], page->version);
     if (page->groups_count > 0)
         core->groups.changed_version = page->version;
-    if (page->groups_count > 0 || page->nodes_count > 0 || page->buckets_count > 0)
+    if (page->groups_count > 0 || page->nodes_count > 0 || page->buckets_count > 0) {
         core->groups.changes++;
+        cn_coding_report_soon(core);
+    }
 }
 
 void cn_groups_install(struct cn_core *core, const struct wire_config *last)
@@ -78,7 +80,6 @@ void cn_groups_install(struct cn_core *core, const struct wire_config *last)
     for (uint32_t i = 0; i < core->pages_count; i++)
         install_page(core, &core->pages[i].u.config);
     install_page(core, last);
-    cn_coding_report_soon(core);
 }
 
 /* ---- questions ---- */

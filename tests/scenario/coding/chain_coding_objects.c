@@ -440,6 +440,32 @@ START_TEST(a_chain_at_rest_is_not_scanned)
 }
 END_TEST
 
+/* A host that returns causes hundreds of such maps, and a report may read a record of each chain.
+ */
+START_TEST(maps_without_groups_nodes_or_buckets_cause_no_extra_reports)
+{
+    put_object("a", 1, 2);
+    world_advance(world, 3000000);
+    unsigned reports = 0;
+    for (unsigned i = 0; i < 40; i++) {
+        struct wire_message delta = {.type = WIRE_CONFIG};
+        delta.u.config = (struct wire_config){.from_version = world->version,
+                                              .version = world->version + 1,
+                                              .cluster = world_cluster,
+                                              .chain_count = world->chains,
+                                              .replicas = 3};
+        world->version++;
+        reported[1] = (struct wire_coding_report){0};
+        world_event(world, 1,
+                    &(struct cn_event){.kind = CN_EVENT_RECEIVE_MASTER, .message = &delta});
+        world_advance(world, 50000);
+        reports += reported[1].uses_count;
+    }
+    ck_assert_uint_eq(reports, 2);
+    ck_assert_uint_gt(world->rescued_version, world->version - 20);
+}
+END_TEST
+
 START_TEST(the_queue_of_a_deleted_bucket_goes)
 {
     set_policy((struct wire_coding_policy){.k = 2, .m = 1, .after_s = 3600});
@@ -476,6 +502,7 @@ int main(void)
         a_late_copy_of_a_chunk_leaves_its_stub_alone,
         the_coding_rate_is_kept,
         a_chain_at_rest_is_not_scanned,
+        maps_without_groups_nodes_or_buckets_cause_no_extra_reports,
         the_queue_of_a_deleted_bucket_goes,
     };
     return fixture_run("chain_coding_objects", tests, ARRAY_COUNT(tests), coding_set_up);

@@ -156,9 +156,11 @@ START_TEST(a_group_at_rest_is_silent_and_a_restart_lists_no_names)
     group_begin(GROUP_STRIPES);
     group_wait(10);
     ck_assert_uint_eq(group.sent[WIRE_FATE_ASK] + group.sent[WIRE_FRAGMENT_LIST], 0);
+    uint64_t scans = kv_memory_scans(group.world->nodes[2].store);
     group_stop(1);
     group_start(1);
     group_wait(3);
+    ck_assert_uint_eq(kv_memory_scans(group.world->nodes[2].store), scans);
     ck_assert_uint_eq(group.names_listed, 0);
     ck_assert_uint_eq(group_counts(1).audits, 0);
     ck_assert_uint_eq(group_counts(1).stored, GROUP_STRIPES);
