@@ -217,7 +217,7 @@ PARTS = {
         CLANG,
         Step("libFuzzer and slow style checks", "release", "-R ^(libfuzzer|style_lint_analyzer|style_headers_alone)$", alone),
     ], [some(20, CLANG), named("style_headers_alone", none_wait)]),
-    "planted": Part(20, "some test has to notice each planted bug", [
+    "planted": Part(8, "some test has to notice each planted bug", [
         Step("planted bugs", "planted", "-R ^(planted_(quick|model_.*|sim_.*)|long_parts)$", alone),
     ], [named("planted_sampled|long_parts", alone, "planted")]),
     "planted-chaos": Part(45, "catena-chaos has to notice bugs that are planted in real processes", [
