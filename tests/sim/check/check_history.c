@@ -1,6 +1,15 @@
 #include "tests/sim/check/check_history.h"
 #include "base/contract.h"
+#include "base/generic/array.h"
 #include "tests/sim/check/excuses.h"
+
+void history_note_listing(struct history *history, const struct linear_op *op)
+{
+    history->listings = array_grow(history->listings, history->listings_count,
+                                   &history->listings_capacity, sizeof *history->listings);
+    history->listings[history->listings_count++] =
+        (struct listing){op->call_at, op->return_at, op->value != 0};
+}
 
 /* The time between two restarts, without its bounds. */
 struct period {

@@ -15,4 +15,7 @@ void history_check(struct world *world, struct place place, const struct history
                    struct origin (*version_of)(const void *context, uint32_t value),
                    const void *context);
 
+/* A listing over the key: op->value is what it showed. */
+void history_note_listing(struct history *history, const struct linear_op *op);
+
 #endif

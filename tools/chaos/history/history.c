@@ -11,14 +11,6 @@ void history_record(struct history *history, const struct linear_op *op)
     history->ops[history->count++] = *op;
 }
 
-void history_note_listing(struct history *history, const struct linear_op *op)
-{
-    history->listings = array_grow(history->listings, history->listings_count,
-                                   &history->listings_capacity, sizeof *history->listings);
-    history->listings[history->listings_count++] =
-        (struct listing){op->call_at, op->return_at, op->value != 0};
-}
-
 void history_release(struct history *history)
 {
     mem_free(history->ops);

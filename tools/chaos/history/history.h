@@ -17,8 +17,6 @@ struct history {
 };
 
 void history_record(struct history *history, const struct linear_op *op);
-/* A listing over the key: op->value is what it showed. */
-void history_note_listing(struct history *history, const struct linear_op *op);
 void history_release(struct history *history);
 const char *history_outcome_name(enum linear_outcome outcome);
 
