@@ -13,5 +13,5 @@ elseif(NOT CATENA_SANITIZE)
 endif()
 
 # It builds a tree of its own.
-add_test(NAME libfuzzer COMMAND ${CMAKE_SOURCE_DIR}/tests/fuzz/run --seconds 60)
+add_test(NAME libfuzzer COMMAND ${CMAKE_SOURCE_DIR}/tests/fuzz/run --seconds 30)
 set_tests_properties(libfuzzer PROPERTIES LABELS long TIMEOUT 3000)

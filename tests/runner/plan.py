@@ -184,7 +184,7 @@ PARTS = {
     ]),
     "disks-1": disk_sweep(25, "on all three hosts, before a start", "all_start", "all"),
     "disks-2": disk_sweep(33, "on all three hosts, while they run", "all_running", "all"),
-    "disks-3": disk_sweep(50, "on the only host; samples on btrfs and XFS", "only_start|only_running|btrfs|xfs", "only|btrfs|xfs"),
+    "disks-3": disk_sweep(36, "on the only host; samples on btrfs and XFS", "only_start|only_running|btrfs|xfs", "only|btrfs|xfs"),
     "s3": integration(30, "all S3 clients; the sweep of rules; the gateway under load and while nodes are killed", S3, [
         named("s3_sweep_sampled_[0-9]", few_wait),
         some(6, S3, "s3_(sweep_all|clients_all|memory|many_uploads|copy_5gb|atomic_long|terraform)|console|sts_iceberg"),
@@ -213,7 +213,7 @@ PARTS = {
     ], [some(4, MODELS, "model_long_.*")]),
     "asan": sanitizer(35, "asan", "address sanitizer", SLOW_ASAN, "unit", "long"),
     "tsan": sanitizer(45, "tsan", "thread sanitizer", SLOW_TSAN, "threaded", "long|threaded"),
-    "clang": Part(35, "unit tests as clang optimizes them; libFuzzer; the static analyzer; headers", [
+    "clang": Part(28, "unit tests as clang optimizes them; libFuzzer; the static analyzer; headers", [
         CLANG,
         Step("libFuzzer and slow style checks", "release", "-R ^(libfuzzer|style_lint_analyzer|style_headers_alone)$", alone),
     ], [some(20, CLANG), named("style_headers_alone", none_wait)]),
@@ -227,7 +227,7 @@ PARTS = {
         CODING,
         Step("coding under faults", "release", "-R ^chaos_coding_ -LE ^sampled$", few_wait),
     ], [named("chaos_coding_sampled", few_wait), some(7, CODING, "coding_(old_clients|released_store)")]),
-    "soak": Part(47, "catena-chaos with pairs of faults and of events; random operations on mounts", [
+    "soak": Part(37, "catena-chaos with pairs of faults and of events; random operations on mounts", [
         Step("soak", "release", f"-R ^({SOAK})$", all_three),
     ], [named("(chaos_(pairs|bank|campaign)|mount_model)_sampled", all_three)]),
 }

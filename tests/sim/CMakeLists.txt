@@ -222,8 +222,6 @@ add_test(NAME sim_corrupt_records COMMAND catena-sim --events corruption --corru
 set_tests_properties(sim_corrupt_records PROPERTIES TIMEOUT 1800 LABELS long)
 add_test(NAME sim_determinism COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/determinism.sh)
 set_tests_properties(sim_determinism PROPERTIES TIMEOUT 3600 LABELS long)
-# Ten minutes on two cores. Each draws its own seeds, after the same 90 s of fixed ones.
-foreach(half 1 2)
-  add_test(NAME sim_long_${half} COMMAND catena-sim --suite 600)
-  set_tests_properties(sim_long_${half} PROPERTIES TIMEOUT 1500 LABELS long COST 2000)
-endforeach()
+# The fixed seeds, then new ones. tests/sim/campaign runs many more.
+add_test(NAME sim_long COMMAND catena-sim --suite 600)
+set_tests_properties(sim_long PROPERTIES TIMEOUT 1500 LABELS long COST 2000)

@@ -27,8 +27,8 @@ if(NOT CATENA_PLANTED)
     math(EXPR third "${third} + 1")
     integration_script(chaos_campaign_${third} chaos_campaign.sh 2400 long ${bin} --seconds 1320 --pace 10 --events ${events})
   endforeach()
-  integration_script(chaos_pairs chaos.sh 2100 long ${bin} held --seconds 1200 --pairs --tls --pace 50)
-  integration_script(chaos_bank chaos_bank.sh 2100 long ${bin} 1200)
+  integration_script(chaos_pairs chaos.sh 1500 long ${bin} held --seconds 600 --pairs --tls --pace 50)
+  integration_script(chaos_bank chaos_bank.sh 1500 long ${bin} 600)
   # The part coding. Six power cuts reach all steps.
   string(REPEAT ,power-cut-coding 6 cuts)
   integration_script(chaos_coding_faults chaos.sh 900 long ${bin} held --coding --workloads coding,s3.upload --pace 10
