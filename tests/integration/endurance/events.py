@@ -74,6 +74,7 @@ def bad_sectors(sitting, _):
             offset = random.randrange(sizes[path])
             if disk.break_sector(path, offset):
                 sitting.journal.say(f"  at byte {offset} of {path.relative_to(sitting.options.work)}")
+                sitting.journal.set(broken_files=[*sitting.journal.get("broken_files", []), str(path)])
                 broken += 1
     host.catena("admin", "scrub", node, "--wait", statuses=(0, 1, REPAIRED))  # 1: the node restarts to rebuild its store
     await_health(sitting.hosts)

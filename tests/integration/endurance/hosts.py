@@ -34,6 +34,7 @@ class Host:
         self.log.touch()
         self.log_read = self.log.stat().st_size
         self.server = None
+        self.master_must_stop = False
         self.up_since = math.inf  # in monotonic seconds
         self.disks = [self.disk(*entry) for entry in journal.get(f"disks_{number}", [])]
 
@@ -114,14 +115,22 @@ class Host:
     def status(self):
         return json.loads(self.catena("status", "--json"))
 
+    def is_expected_exit(self, line):
+        """As the manual says, a removed node exits. So does a master after a failed write: once, if that met a bad sector."""
+        if "process=master-" in line and "event=store_write_failed " in line:
+            self.master_must_stop = any(f"{path}: Input/output error" in line for path in self.journal.get("broken_files", []))
+        if self.master_must_stop and "event=process_exited name=master-" in line:
+            self.master_must_stop = False
+            return True
+        return any(f"event=process_exited name=node-{node} " in line for node in self.journal.get("removed", []))
+
     def mishaps(self):
         """Since the last call: crashes, and damage where no disk has bad sectors."""
         with contextlib.suppress(FileNotFoundError), self.log.open(errors="replace") as log:
             log.seek(self.log_read)
             lines = log.readlines()
             self.log_read = log.tell()
-            removed = [f"event=process_exited name=node-{node} " for node in self.journal.get("removed", [])]  # as the manual says
-            lines = [line for line in lines if not any(words in line for words in removed)]
+            lines = [line for line in lines if not self.is_expected_exit(line)]
             return [line.strip() for line in lines if CRASH.search(line) or (DAMAGE.search(line) and self.number != AGEING_HOST)]
         return []
 
