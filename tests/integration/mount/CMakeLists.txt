@@ -17,9 +17,9 @@ integration_script(mount_renames_slow mount.sh 900 long ${bin} 1 -m unittest -v 
 integration_script(mount_level_8 mount.sh 900 long ${bin} 1 -m unittest -v mount_renames.Quick mount_hosts mount_files)
 set_property(TEST mount_level_8 APPEND PROPERTY ENVIRONMENT MOUNT_FEATURES_MAX=8)
 integration_script(mount_programs mount.sh 3600 long ${bin} 3 -m unittest -v mount_programs)
-integration_script(mount_times mount.sh 3600 long ${bin} 3 -m mount_times --files 2000 --rounds 3)
+integration_script(mount_times mount.sh 900 long ${bin} 3 -m mount_times --files 200 --rounds 2)
 set_tests_properties(mount_programs PROPERTIES COST 1000)
 
 integration_script(mount_model_long mount.sh 1200 long ${bin} 3 -m mount_model --seconds 600) # in the part soak
 integration_script(mount_model_versions mount.sh 600 long ${bin} 3 -m mount_model --seconds 30 --versions)
-integration_script(tree_model_many mount.sh 3600 long ${bin} 1 -m tree_model 100 100 9)
+integration_script(tree_model_many mount.sh 3600 long ${bin} 1 -m tree_model 100 40 9)

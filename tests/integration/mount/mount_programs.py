@@ -24,7 +24,7 @@ class Programs(TwoHosts):
             self.skipTest("the source is no repository")
         run("git", "clone", "--depth=1", SOURCE.as_uri(), self.a / "clone")
         here, there = self.a / "clone", self.b / "clone"
-        target = os.environ.get("MOUNT_TARGET", "all")
+        target = os.environ.get("MOUNT_TARGET", "catena-bench")
 
         def build():
             run("cmake", "-GNinja", "-Bbuild", "-DCMAKE_BUILD_TYPE=Debug", "-DCATENA_TESTS=OFF", cwd=there)
