@@ -187,6 +187,9 @@ set_tests_properties(sim_groupless_3810014059 PROPERTIES TIMEOUT 120 LABELS sim)
 # A stale replica deletes a kept record that a replica with a hanging disk still has as the current one.
 add_test(NAME sim_kept_600000045 COMMAND catena-sim --seed 600000045)
 set_tests_properties(sim_kept_600000045 PROPERTIES TIMEOUT 120 LABELS sim)
+# A committed transaction needs a change feed whose ledger is corrupt on the last replica.
+add_test(NAME sim_ledger_392 COMMAND catena-sim --seed 392 --events corruption --corrupt-records)
+set_tests_properties(sim_ledger_392 PROPERTIES TIMEOUT 120 LABELS sim)
 # The target of a move is cancelled for a node that has returned. It has just reported a complete copy; or it has a stale
 # replica, and is needed after all. A restart from an incomplete replica leaves a transaction record beyond the log.
 # In 7240000284 a node with an outdated replica has not heard of the restart yet, and in 7240004978 of the split. In 7240006556

@@ -89,7 +89,9 @@ void cn_token_stamp(struct cn_core *core, struct cn_chain *chain, struct cn_upda
             break;
         update->token_floor = chain->token_floor = age.lsn + 1;
     }
-    (void)cn_check_read(core, kv_scan_end(&rows));
+    enum err err = kv_scan_end(&rows);
+    if (err != ERR_CORRUPT) /* the update needs no old token, and a scrub reports a corrupt one */
+        (void)cn_check_read(core, err);
 }
 
 /* ---- when it is applied ---- */

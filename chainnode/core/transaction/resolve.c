@@ -203,8 +203,6 @@ static bool resolve_part(struct cn_core *core, const struct cn_txn *txn,
 {
     if (part->action == WIRE_ACTION_CHECK || !cn_has_key(core, txn->chain, part->bucket, part->key))
         return true;
-    if (cn_admit_is_barred(core, txn->chain, part->bucket, part->key))
-        return false;
     struct write write = {
         .core = core,
         .chain = txn->chain,
@@ -223,7 +221,7 @@ static bool resolve_part(struct cn_core *core, const struct cn_txn *txn,
                                  .cluster_time_ms = part->cluster_time_ms,
                                  .bypasses_governance = part->bypasses_governance}},
     };
-    bool is_resolved = carry_out(&write);
+    bool is_resolved = !cn_admit_is_barred(core, txn->chain, &write.admission) && carry_out(&write);
     cn_object_state_release(&write.newest);
     return is_resolved && !core->is_dead;
 }

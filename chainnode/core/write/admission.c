@@ -98,10 +98,10 @@ static bool relies_on_absence(const struct cn_core *core, const struct cn_chain 
            cn_index_key(core, chain, update->bucket, update->key, UINT64_MAX) == NULL;
 }
 
-/* An unconditional put reads the old record only when it is applied, which is too late to refuse
- * it. Only the last replica and a corrupt one look first: any other head can be replaced. */
+/* A write reads its feed's ledger when it is ordered, and its old record when it is applied: too
+ * late to refuse it. Only the last replica and a corrupt one look first: others can be replaced. */
 static bool meets_corrupt_record(struct cn_core *core, struct cn_chain *chain,
-                                 const struct cn_admission *admission)
+                                 const struct cn_admission *admission, bool has_feed)
 {
     const struct cn_update *update = &admission->update;
     if ((chain->role != CN_ROLE_SINGLE && !chain->proof.is_rotten) || !cn_repair_is_on(core) ||
@@ -112,6 +112,8 @@ static bool meets_corrupt_record(struct cn_core *core, struct cn_chain *chain,
     enum err err = cn_object_head_get(&core->kv, cn_key_slice(&key), &record);
     bool is_absent = record == NULL;
     buf_unref(record);
+    if (err == ERR_OK && has_feed)
+        err = cn_ledger_get(core, chain, update->bucket, UINT64_MAX, &(struct cn_ledger){0});
     if (err != ERR_OK && (err != ERR_CORRUPT || !chain->proof.is_lossy))
         cn_unreadable(core, chain, true, err);
     return err != ERR_OK || (is_absent && relies_on_absence(core, chain, admission));
@@ -132,15 +134,16 @@ static bool awaits_head_with_queue(const struct cn_core *core, const struct cn_c
            cn_gaps_meet(&chain->lost.salvaged, CN_FAMILY_OBJECTS, from, to);
 }
 
-bool cn_admit_is_barred(const struct cn_core *core, const struct cn_chain *chain, uint64_t bucket,
-                        struct slice key)
+bool cn_admit_is_barred(struct cn_core *core, struct cn_chain *chain,
+                        const struct cn_admission *admission)
 {
-    if (cn_losses_bar_name(chain, bucket, key) || awaits_head_with_queue(core, chain, bucket))
-        return true;
-    if (!cn_losses_bar_feed(chain, bucket))
-        return false;
+    uint64_t bucket = admission->update.bucket;
     const struct cn_bucket *known = cn_bucket(core, bucket);
-    return known != NULL && known->history != 0;
+    bool has_feed = known != NULL && known->history != 0;
+    return cn_losses_bar_name(chain, bucket, admission->update.key) ||
+           awaits_head_with_queue(core, chain, bucket) ||
+           (has_feed && cn_losses_bar_feed(chain, bucket)) ||
+           meets_corrupt_record(core, chain, admission, has_feed);
 }
 
 static bool may_release_parts(const struct cn_update *update)
@@ -150,15 +153,13 @@ static bool may_release_parts(const struct cn_update *update)
 }
 
 /* Until half a replica is mended, a part may share its chunks with an object (R159). */
-static bool needs_lost_records(const struct cn_core *core, const struct cn_chain *chain,
-                               const struct cn_admission *admission)
+static bool needs_lost_records(const struct cn_chain *chain, const struct cn_admission *admission)
 {
     uint64_t bucket = cn_without_space(admission->update.bucket);
     struct slice lock = admission->is_lock_request ? admission->update.key : admission->lock;
     return chain->txns.state == CN_TXNS_INCOMPLETE ||
            (chain->content.is_loss_accepted && !chain->lost.is_mended &&
             may_release_parts(&admission->update)) ||
-           cn_admit_is_barred(core, chain, admission->update.bucket, admission->update.key) ||
            (lock.length > 0 &&
             (cn_losses_bar_name(chain, cn_in_space(CN_SPACE_LOCKS, bucket), lock) ||
              cn_losses_bar_name(chain, cn_in_space(CN_SPACE_FENCES, bucket), lock)));
@@ -195,8 +196,7 @@ struct cn_chain *cn_admit_chain(struct cn_core *core, const struct cn_admission 
         return NULL;
     }
     core->updated_chain = chain->id;
-    if (needs_lost_records(core, chain, admission) ||
-        meets_corrupt_record(core, chain, admission)) {
+    if (needs_lost_records(chain, admission) || cn_admit_is_barred(core, chain, admission)) {
         refuse_as_corrupt(core, chain, admission);
         return NULL;
     }

@@ -16,9 +16,9 @@ bool cn_admit_level(struct cn_core *core, const struct cn_admission *admission, 
 void cn_admit_read_failed(struct cn_core *core, const struct cn_admission *admission, enum err err);
 /* The chain, if this node may consider the update as its head; else it was refused. */
 struct cn_chain *cn_admit_chain(struct cn_core *core, const struct cn_admission *admission);
-/* Whether a write of this key would need a record that is in a gap or lost (R60, R144). */
-bool cn_admit_is_barred(const struct cn_core *core, const struct cn_chain *chain, uint64_t bucket,
-                        struct slice key);
+/* Whether the write would need a record that is corrupt, in a gap or lost (R60, R144). */
+bool cn_admit_is_barred(struct cn_core *core, struct cn_chain *chain,
+                        const struct cn_admission *admission);
 /* Freeze, floor, space, windows, bucket. `is_growing`: needs space. */
 bool cn_admit_room(struct cn_core *core, struct cn_chain *chain,
                    const struct cn_admission *admission, bool is_growing);

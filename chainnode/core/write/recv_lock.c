@@ -333,11 +333,13 @@ static bool waits_for_intent(struct cn_core *core, const struct cn_chain *chain,
 }
 
 /* R144: the claim outlives its lease until the records that its end writes can be written. */
-static bool is_barred(const struct cn_core *core, const struct cn_chain *chain,
+static bool is_barred(struct cn_core *core, struct cn_chain *chain,
                       const struct cn_claim_lease *lease)
 {
-    return cn_admit_is_barred(core, chain, lease->bucket, lease->key) ||
-           cn_losses_bar_name(chain, cn_in_space(CN_SPACE_LOCKS, lease->bucket), lease->key);
+    struct cn_admission object = {.update = {.bucket = lease->bucket, .key = lease->key}};
+    struct cn_admission lock = object;
+    lock.update.bucket = cn_in_space(CN_SPACE_LOCKS, lease->bucket);
+    return cn_admit_is_barred(core, chain, &object) || cn_admit_is_barred(core, chain, &lock);
 }
 
 void cn_locks_expire(struct cn_core *core, struct cn_chain *chain)

@@ -6,6 +6,7 @@
 #include "chainnode/core/format/rows_multi.h"
 #include "chainnode/core/objects/multipart.h"
 #include "chainnode/core/replica/deletions.h"
+#include "chainnode/core/replica/rotten.h"
 #include "chainnode/core/state/effects.h"
 #include "chainnode/core/state/index.h"
 #include "chainnode/core/state/intents.h"
@@ -157,13 +158,12 @@ void cn_uploads_tick(struct cn_core *core)
     CN_WRITERS(core)->upload_round++;
     LIST_FOREACH (node, &core->active) {
         struct cn_chain *chain = CONTAINER_OF(node, struct cn_chain, active);
-        if (!cn_is_head(chain) || chain->is_halted)
+        if (!cn_is_head(chain) || chain->is_halted || core->is_dead)
             continue;
-        enum err err = watch_chain(core, chain);
-        if (err == ERR_OK)
-            err = cn_multi_watch(core, chain);
-        if (!cn_check_read(core, err))
-            return;
+        enum err of_uploads = watch_chain(core, chain); /* the checksum does not cover them */
+        enum err err = of_uploads == ERR_OK ? cn_multi_watch(core, chain) : of_uploads;
+        if (err != ERR_OK)
+            cn_unreadable(core, chain, of_uploads == ERR_OK, err);
     }
     sweep_watches(core);
 }
@@ -223,6 +223,8 @@ enum err cn_multi_watch(struct cn_core *core, struct cn_chain *chain)
             next = cn_key_multi_name(chain->id, name.bucket + 1, slice_of(NULL, 0));
         kv_scan_seek(&rows, cn_key_slice(&next));
     }
-    CN_OBEDIENCE(chain)->uploads = obeyed;
-    return kv_scan_end(&rows);
+    enum err err = kv_scan_end(&rows);
+    if (err == ERR_OK)
+        CN_OBEDIENCE(chain)->uploads = obeyed;
+    return err;
 }

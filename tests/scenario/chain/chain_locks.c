@@ -1,5 +1,8 @@
 /* Locks, their leases and their tokens (R57). */
 #include "base/features.h"
+#include "chainnode/core/format/gaps.h"
+#include "chainnode/core/format/rows_codec.h"
+#include "chainnode/core/types/spaces.h"
 #include "tests/scenario/chain/lib/fixture.h"
 #include "wire/claims.h"
 
@@ -346,6 +349,66 @@ START_TEST(a_later_token_is_greater_in_another_chain_too)
 }
 END_TEST
 
+/* Node 2 is the last replica of an ephemeral object, and node 1 has a stale copy. */
+static void corrupt_last_replica(struct cn_key key)
+{
+    world->history = world->version + 1;
+    push_map();
+    claim(1, WIRE_CLAIM_EPHEMERAL);
+    expect(world_put(world, 0, name, "here"), ERR_OK);
+    world_advance(world, 200000);
+    reconfigure("2");
+    world->are_disks_broken = true;
+    ck_assert(kv_memory_damage(world->nodes[2].store, CN_FAMILY_OBJECTS, cn_key_slice(&key)));
+}
+
+/* A node that stopped at the record instead would stop again after every start. */
+static void assert_claim_ends(void)
+{
+    world_advance(world, (uint64_t)4 * TTL_US);
+    ck_assert_int_eq(world->nodes[2].halted, ERR_OK);
+    ck_assert_str_eq(queue(), "");
+    assert_refused(world, world_get(world, 0, name), ERR_NO_KEY);
+}
+
+static struct cn_key feed_ledger(void)
+{
+    return cn_key_numbered(0, cn_in_space(CN_SPACE_LEDGERS, 0), WORLD_BUCKET);
+}
+
+START_TEST(an_expiry_waits_for_the_repair_of_its_object)
+{
+    corrupt_last_replica(cn_key_object(0, WORLD_BUCKET, slice_of_text(name)));
+    assert_claim_ends();
+}
+END_TEST
+
+START_TEST(an_expiry_waits_for_the_repair_of_its_lock)
+{
+    uint64_t locks = cn_in_space(CN_SPACE_LOCKS, WORLD_BUCKET);
+    corrupt_last_replica(cn_key_object(0, locks, slice_of_text(name)));
+    assert_claim_ends();
+}
+END_TEST
+
+START_TEST(an_expiry_waits_for_the_repair_of_the_change_feed)
+{
+    corrupt_last_replica(feed_ledger());
+    assert_claim_ends();
+}
+END_TEST
+
+START_TEST(a_put_is_refused_until_the_change_feed_is_repaired)
+{
+    corrupt_last_replica(feed_ledger());
+    uint64_t request = world_put(world, 0, "other", "x");
+    world_run(world);
+    assert_refused(world, request, ERR_NOT_READY);
+    world_advance(world, 1000000);
+    expect(world_put(world, 0, "other", "x"), ERR_OK);
+}
+END_TEST
+
 int main(void)
 {
     const TTest *tests[] = {
@@ -364,6 +427,10 @@ int main(void)
         a_new_head_finds_more_locks_than_it_reads_in_a_round,
         a_head_reports_the_locks_of_a_bucket_that_is_being_deleted,
         a_later_token_is_greater_in_another_chain_too,
+        an_expiry_waits_for_the_repair_of_its_object,
+        an_expiry_waits_for_the_repair_of_its_lock,
+        an_expiry_waits_for_the_repair_of_the_change_feed,
+        a_put_is_refused_until_the_change_feed_is_repaired,
     };
     return fixture_run("chain_locks", tests, ARRAY_COUNT(tests), NULL);
 }

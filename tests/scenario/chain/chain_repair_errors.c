@@ -4,6 +4,7 @@
 #include "chainnode/core/format/gaps.h"
 #include "chainnode/core/format/rows_codec.h"
 #include "chainnode/core/format/rows_multi.h"
+#include "chainnode/core/format/rows_token.h"
 #include "chainnode/core/types/spaces.h"
 #include "tests/scenario/chain/lib/fixture.h"
 
@@ -470,6 +471,84 @@ START_TEST(changes_stay_when_only_an_object_is_lost)
 }
 END_TEST
 
+/* ---- work that no client asks for ---- */
+
+static void put_with_token(uint64_t token)
+{
+    expect(send_put("token", slice_of_text("x"), (struct wire_put){.token = {1, token}}), ERR_OK);
+}
+
+/* A new world in which node 1 is the last replica, and has records of every kind. */
+static void fill_last_replica(void)
+{
+    world_free(world);
+    world = world_new(4, 1);
+    reconfigure("12");
+    put_with_change_feed();
+    put_with_token(1);
+    expect(world_stage(world, 0, "staged", FIRST_UPLOAD, 0, "data"), ERR_OK);
+    expect(world_open(world, 0, "large", MULTI), ERR_OK);
+    expect(world_part(world, 0, "large", MULTI, 1, FIRST_UPLOAD + 1, "part"), ERR_OK);
+    expect(world_part(world, 0, "large", MULTI, 1, FIRST_UPLOAD + 2, "again"), ERR_OK);
+    world_advance(world, SETTLE_US);
+    world->are_disks_broken = true;
+}
+
+/* False: the family has fewer records. */
+static bool damage_record(unsigned family, unsigned index)
+{
+    struct kv_scan rows = cn_scan_chain(&world->nodes[1].kv, family, 0);
+    struct buf *key = NULL;
+    for (unsigned i = 0; key == NULL && kv_scan_next(&rows); i++)
+        key = i == index ? buf_copy(rows.key) : NULL;
+    ck_assert_int_eq(kv_scan_end(&rows), ERR_OK);
+    bool is_damaged =
+        key != NULL && kv_memory_damage(world->nodes[1].store, family, buf_slice(key));
+    buf_unref(key);
+    return is_damaged;
+}
+
+/* Such work is repeated after every start, so the node would stay down with all its chains. */
+START_TEST(no_corrupt_record_stops_an_idle_last_replica)
+{
+    enum { ALL_TIMERS_US = 40000000 };
+    static const unsigned families[] = {CN_FAMILY_OBJECTS,  CN_FAMILY_CHUNKS, CN_FAMILY_UPLOADS,
+                                        CN_FAMILY_SESSIONS, CN_FAMILY_PURGE,  CN_FAMILY_MULTI,
+                                        CN_FAMILY_TOKENS};
+    char stops[512] = "";
+    for (size_t i = 0; i < ARRAY_COUNT(families); i++) {
+        unsigned index = 0;
+        for (fill_last_replica(); damage_record(families[i], index); fill_last_replica()) {
+            world_advance(world, ALL_TIMERS_US);
+            size_t used = strlen(stops);
+            if (world->nodes[1].halted != ERR_OK)
+                text_format(stops + used, sizeof stops - used, " %u/%u", families[i], index);
+            index++;
+        }
+        ck_assert_msg(index > 0, "family %u has no record", families[i]);
+    }
+    ck_assert_msg(stops[0] == '\0', "the node stops at these families/records:%s", stops);
+}
+END_TEST
+
+/* A transaction's last entry carries its token, and is ordered again after every start. */
+START_TEST(an_old_token_that_is_corrupt_stops_no_new_one)
+{
+    fill_last_replica();
+    struct cn_key from = cn_key_token_age(0, 0);
+    struct cn_key to = cn_key_token_age(0, UINT64_MAX);
+    struct kv_scan rows = kv_scan_begin(&world->nodes[1].kv, CN_FAMILY_TOKENS, cn_key_slice(&from),
+                                        cn_key_slice(&to));
+    ck_assert(kv_scan_next(&rows));
+    struct buf *oldest = buf_copy(rows.key);
+    ck_assert_int_eq(kv_scan_end(&rows), ERR_OK);
+    ck_assert(kv_memory_damage(world->nodes[1].store, CN_FAMILY_TOKENS, buf_slice(oldest)));
+    buf_unref(oldest);
+    put_with_token(2);
+    ck_assert_uint_gt(kv_memory_damage_met(world->nodes[1].store), 0);
+}
+END_TEST
+
 /* ---- a start ---- */
 
 START_TEST(the_stored_gaps_of_a_chain_that_is_gone_are_deleted)
@@ -504,6 +583,8 @@ int main(void)
         an_upload_that_is_aborted_while_its_record_is_unreadable_does_not_return,
         the_changes_of_a_lost_ledger_go_with_it,
         changes_stay_when_only_an_object_is_lost,
+        no_corrupt_record_stops_an_idle_last_replica,
+        an_old_token_that_is_corrupt_stops_no_new_one,
         the_stored_gaps_of_a_chain_that_is_gone_are_deleted,
     };
     return fixture_run("chain_repair_errors", tests, ARRAY_COUNT(tests), NULL);

@@ -1,7 +1,9 @@
 /* Transactions through failovers, power loss, resyncs, splits and corruption (R78-R81, R83). */
 #include "base/hash.h"
+#include "chainnode/core/format/gaps.h"
 #include "chainnode/core/format/rows_codec.h"
 #include "chainnode/core/format/rows_multi.h"
+#include "chainnode/core/types/spaces.h"
 #include "tests/scenario/chain/lib/set_aside_copy.h"
 #include "tests/scenario/transaction/attempt.h"
 
@@ -503,20 +505,32 @@ START_TEST(reads_that_have_waited_and_meet_a_corrupt_record_are_refused)
 }
 END_TEST
 
-START_TEST(a_resolution_that_meets_a_corrupt_record_waits_for_its_repair)
+static void resolve_despite_corrupt(struct cn_key key)
 {
     run_attempt(put_both("old"));
     assert_finished();
     struct attempt *attempt = put_both("new");
     expect(prepare(attempt), ERR_OK);
     set_members(OTHER, "4");
-    struct cn_key key = cn_key_object(OTHER, WORLD_BUCKET, slice_of_text(other_key));
     world->are_disks_broken = true;
     ck_assert(kv_memory_damage(world->nodes[4].store, CN_FAMILY_OBJECTS, cn_key_slice(&key)));
     expect(commit(attempt), ERR_OK);
     world_advance(world, 4000000);
     assert_finished();
     assert_both("new");
+}
+
+START_TEST(a_resolution_that_meets_a_corrupt_record_waits_for_its_repair)
+{
+    resolve_despite_corrupt(cn_key_object(OTHER, WORLD_BUCKET, slice_of_text(other_key)));
+}
+END_TEST
+
+START_TEST(a_resolution_that_meets_a_corrupt_change_feed_waits_for_its_repair)
+{
+    world->history = world->version + 1;
+    push_map();
+    resolve_despite_corrupt(cn_key_numbered(OTHER, cn_in_space(CN_SPACE_LEDGERS, 0), WORLD_BUCKET));
 }
 END_TEST
 
@@ -573,6 +587,7 @@ int main(void)
         an_operator_can_give_up_a_lost_record,
         reads_that_have_waited_and_meet_a_corrupt_record_are_refused,
         a_resolution_that_meets_a_corrupt_record_waits_for_its_repair,
+        a_resolution_that_meets_a_corrupt_change_feed_waits_for_its_repair,
         a_completion_that_meets_a_corrupt_part_waits_for_its_repair,
     };
     return fixture_run("chain_txn_faults", tests, ARRAY_COUNT(tests), attempts_set_up);
