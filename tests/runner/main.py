@@ -22,7 +22,7 @@ REPOSITORY = HERE.parents[1]
 CHECK_OPTIONS = {"CK_DEFAULT_TIMEOUT": "30"}  # libcheck's own 4 s can pass in one fsync on a busy machine
 SANITIZER_OPTIONS = {
     "asan": {
-        "ASAN_OPTIONS": "detect_stack_use_after_return=1:strict_string_checks=1",
+        "ASAN_OPTIONS": "detect_stack_use_after_return=1:strict_string_checks=1:malloc_context_size=8",  # deep stacks are slow
         "UBSAN_OPTIONS": "print_stacktrace=1",
         "CK_TIMEOUT_MULTIPLIER": "3",
     },

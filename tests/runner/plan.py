@@ -86,7 +86,7 @@ QUICK = [Step("style and unit", "release", f"-L ^(style|unit)$ -LE ^long$ -E {SL
 # Real processes come first, because they mostly wait: the programs of the other tests are built meanwhile.
 DEFAULT = [
     Step("real processes", "release", f"{PROCESSES} -R {FIRST_PROCESSES}", most_wait),
-    Step("style, unit, scenario and simulation", "release", f"{IN_PROCESS} -E {SLOW}", few_wait),
+    Step("style, unit, scenario and simulation", "release", f"{IN_PROCESS} -E {SLOW}", half_wait),
 ]
 
 # With the default run, every test of the release tree that is not long.
@@ -151,7 +151,7 @@ def sanitizer(minutes, preset, name, slow, unit_label, process_labels):
     units = Step(f"long unit tests under the {name}", preset, f"-L ^{unit_label}$ -L ^long$")
     processes = Step(f"real processes under the {name}", preset, f"-L ^integration$ -LE ^({process_labels})$")
     # Those that are left out build an earlier release, or take many minutes under a sanitizer.
-    release = [some(4, suites), some(4, processes, "released_.*|key_policies|install|s3_(protocol|gateway|clients.*)|cli(_files)?|tree_roundtrip")]
+    release = [some(4, suites), some(4, processes, "released_.*|key_policies.*|install|s3_(protocol|gateway|clients.*)|cli(_files)?|tree_roundtrip")]
     return Part(minutes, f"slow suites and real processes under the {name}", [suites, units, processes], release)
 
 

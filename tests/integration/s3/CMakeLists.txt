@@ -37,7 +37,9 @@ integration_script(s3_rekey s3_rekey.sh 300 ${bin})
 # Keys, policies and quotas.
 integration_script(admin_keys admin_keys.sh 300 long ${bin})
 integration_script(key_policies key_policies.sh 300 ${bin} 0c545c7) # the last release without them
-set_tests_properties(key_policies PROPERTIES FIXTURES_REQUIRED released_0c545c7)
+integration_script(key_policies_build ${CMAKE_SOURCE_DIR}/tests/lib/released 1200 0c545c7 catena catena-gateway)
+set_tests_properties(key_policies_build PROPERTIES FIXTURES_SETUP key_policies COST 700)
+set_tests_properties(key_policies PROPERTIES FIXTURES_REQUIRED key_policies)
 integration_script(gateway_tables gateway_tables.sh 300 ${bin})
 integration_script(s3_access s3_access.sh 200 ${bin})
 integration_script(s3_policy_context s3_policy_context.sh 200 ${bin})

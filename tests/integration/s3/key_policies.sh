@@ -5,7 +5,7 @@
 #   key_policies.sh BIN OLD     OLD: a release below feature level 9, or the directory of its programs
 set -uo pipefail
 old_bin=$2
-[ -d "$old_bin" ] || old_bin=$("$(dirname "$0")/../../lib/released" "$2") || exit
+[ -d "$old_bin" ] || old_bin=$("$(dirname "$0")/../../lib/released" "$2" catena catena-gateway) || exit
 # shellcheck source=tests/integration/lib/daemons.sh
 . "$(dirname "$0")/../lib/daemons.sh"
 

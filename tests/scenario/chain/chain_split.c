@@ -632,7 +632,8 @@ static uint64_t largest_step(uint64_t record_us)
 {
     for (unsigned i = 0; i < 4 * KEYS; i++) {
         world_put(world, 0, name_of(i), "value");
-        world_run(world);
+        if ((i + 1) % (KEYS / 10) == 0) /* each run ends with a scan of every store */
+            world_run(world);
     }
     world_prepare(world);
     const struct cn_chain *chain = cn_chain_get(world->nodes[1].core, 0);

@@ -103,7 +103,9 @@ START_TEST(ten_thousand_small_messages_arrive_in_order)
 }
 END_TEST
 
-static struct buf *patterned(size_t length, uint8_t seed)
+/* The sanitizers would spend seconds on this loop. */
+__attribute__((no_sanitize("address", "thread", "undefined"))) static struct buf *
+patterned(size_t length, uint8_t seed)
 {
     struct buf *buf = buf_new(length);
     for (size_t i = 0; i < length; i++)
