@@ -149,7 +149,7 @@ def host_sweep(minutes, summary, *tests):
 def sanitizer(minutes, preset, name, slow, unit_label, process_labels):
     suites = Step(f"slow suites under the {name}", preset, f"-R {slow}")
     units = Step(f"long unit tests under the {name}", preset, f"-L ^{unit_label}$ -L ^long$")
-    processes = Step(f"real processes under the {name}", preset, f"-L ^integration$ -LE ^({process_labels})$")
+    processes = Step(f"real processes under the {name}", preset, f"-L ^integration$ -LE ^({process_labels})$", half_wait)
     # Those that are left out build an earlier release, or take many minutes under a sanitizer.
     release = [some(4, suites), some(4, processes, "released_.*|key_policies.*|install|s3_(protocol|gateway|clients.*)|cli(_files)?|tree_roundtrip")]
     return Part(minutes, f"slow suites and real processes under the {name}", [suites, units, processes], release)
@@ -173,7 +173,7 @@ PARTS = {
     ]),
     "peers": integration(5, "hosts that form, join and grow a cluster, in network namespaces", PEERS, [some(5, PEERS)]),
     "manual": integration(2, "the procedures of the manual, as they are printed", MANUAL, [MANUAL]),
-    "hosts-1": host_sweep(30, "the sweep of stop orders", "stop_order_clean", "stop_order_other"),
+    "hosts-1": host_sweep(36, "the sweep of stop orders", "stop_order_clean", "stop_order_other"),
     "hosts-2": host_sweep(6, "the sweep of disk states at boot, also under the systemd units", "disk_states", "disk_states_units"),
     "overload": Part(30, "full links, disks and CPUs under every kind of load",
                      [some(None, long_tests("overload", alone), "overload_lasting")], [named("overload_sampled", alone)], ()),
@@ -185,7 +185,7 @@ PARTS = {
     "disks-1": disk_sweep(25, "on all three hosts, before a start", "all_start", "all"),
     "disks-2": disk_sweep(33, "on all three hosts, while they run", "all_running", "all"),
     "disks-3": disk_sweep(36, "on the only host; samples on btrfs and XFS", "only_start|only_running|btrfs|xfs", "only|btrfs|xfs"),
-    "s3": integration(30, "all S3 clients; the sweep of rules; the gateway under load and while nodes are killed", S3, [
+    "s3": integration(27, "all S3 clients; the sweep of rules; the gateway under load and while nodes are killed", S3, [
         named("s3_sweep_sampled_[0-9]", few_wait),
         some(6, S3, "s3_(sweep_all|clients_all|memory|many_uploads|copy_5gb|atomic_long|terraform)|console|sts_iceberg"),
     ]),
@@ -217,7 +217,7 @@ PARTS = {
         CLANG,
         Step("libFuzzer and slow style checks", "release", "-R ^(libfuzzer|style_lint_analyzer|style_headers_alone)$", alone),
     ], [some(20, CLANG), named("style_headers_alone", none_wait)]),
-    "planted": Part(8, "some test has to notice each planted bug", [
+    "planted": Part(4, "some test has to notice each planted bug", [
         Step("planted bugs", "planted", "-R ^(planted_(quick|model_.*|sim_.*)|long_parts)$", alone),
     ], [named("planted_sampled|long_parts", alone, "planted")]),
     "planted-chaos": Part(45, "catena-chaos has to notice bugs that are planted in real processes", [
