@@ -61,6 +61,8 @@ static void note_beat(struct cm_core *core, struct cm_conn *conn, struct cm_live
                       const struct wire_heartbeat *beat)
 {
     cm_live_begin(live, beat->incarnation);
+    if (beat->beat != 0)
+        live->beat = beat->beat;
     if (!conn->is_node) {
         conn->is_node = true;
         conn->sent_version = beat->map_version;
@@ -111,6 +113,9 @@ static void accept(struct cm_core *core, struct cm_conn *conn, const struct wire
     const struct cm_node *node = cm_state_node(core->state, beat->node);
     if (live == NULL || live->obituary == beat->incarnation)
         return; /* a last word that was under way when its process died */
+    /* R191: one that a newer heartbeat has overtaken counts as lost. */
+    if (beat->beat != 0 && live->incarnation == beat->incarnation && beat->beat < live->beat)
+        return;
     note_beat(core, conn, live, beat);
     note_space(core, live, node);
     cm_topology_heard(core, live, node, &beat->profile);

@@ -44,7 +44,6 @@ static void keep_report(struct cm_coding_node *node, const struct wire_heartbeat
     const struct wire_message message = {
         .type = WIRE_HEARTBEAT,
         .u.heartbeat = {.incarnation = beat->incarnation,
-                        .beat = beat->beat,
                         .echo = beat->echo,
                         .coding = beat->coding,
                         .coding_count = 1},
@@ -67,9 +66,6 @@ void cm_coding_heard(struct cm_core *core, const struct wire_heartbeat *beat)
             cm_coding_node_forget_report(node);
         return;
     }
-    if (node->message.type != WIRE_NONE && last->incarnation == beat->incarnation &&
-        last->beat > beat->beat)
-        return;
     /* A node gets slots only after its first report, and a rebuild may be waiting for that. */
     if (node->message.type == WIRE_NONE || last->incarnation != beat->incarnation)
         core->coding->pass_us = 0;

@@ -37,6 +37,7 @@ void cm_live_begin(struct cm_live *live, uint64_t incarnation)
     live->incarnation = incarnation;
     live->is_reported = false;
     live->map_version = 0;
+    live->beat = 0;
     live->echo = 0;
     live->features = FEATURES_NONE;
 }

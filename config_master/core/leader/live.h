@@ -95,6 +95,7 @@ struct cm_live {
     uint64_t obituary;           /* this incarnation is proven dead; kept across terms (R29) */
     uint64_t incarnation;        /* that beats */
     uint64_t conn;               /* 0: none */
+    uint64_t beat;               /* the number of that process's newest heartbeat */
     uint64_t beat_us;            /* newest heartbeat in this term, 0: none */
     uint64_t heard_us;           /* another node last received a byte from it; 0: unknown */
     uint64_t accused_us;         /* since when it is `accused` */

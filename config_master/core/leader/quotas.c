@@ -43,9 +43,8 @@ struct cm_figure {
     struct amount has;
     struct amount first; /* the first amount of this chain that this leader knew */
     uint32_t splits;     /* `has` covers the keys that the chain had after this many splits */
-    uint64_t epoch;      /* in which the chain's head told it, with which heartbeat */
-    uint64_t beat;
-    uint8_t flags; /* WIRE_USAGE_* */
+    uint64_t epoch;      /* in which the chain's head told it */
+    uint8_t flags;       /* WIRE_USAGE_* */
 };
 
 /* A bucket that a quota concerns, its own or its owner's. */
@@ -353,13 +352,6 @@ static void look(struct cm_core *core)
     }
 }
 
-/* A network may hold a message back until another head has told more, or the same one. */
-static bool is_outdated(const struct cm_figure *figure, const struct wire_usage *usage,
-                        uint64_t beat)
-{
-    return usage->epoch < figure->epoch || (usage->epoch == figure->epoch && beat < figure->beat);
-}
-
 static struct cm_figure *figure_of(struct cm_quota_book *book, uint32_t chain)
 {
     struct cm_figure *figure = map_get(&book->figures, chain);
@@ -415,16 +407,15 @@ static void take_amount(const struct cm_state *state, struct cm_quota_book *book
     set_amount(figure, has, splits);
 }
 
-static void take(struct cm_core *core, const struct wire_usage *usage, uint64_t beat)
+static void take(struct cm_core *core, const struct wire_usage *usage)
 {
     struct cm_quota_book *book = map_get(&core->quotas.books, usage->bucket);
     if (book == NULL || book->room.flags == 0 || usage->chain >= core->state->chain_count)
         return;
     struct cm_figure *figure = figure_of(book, usage->chain);
-    if (is_outdated(figure, usage, beat))
-        return;
+    if (usage->epoch < figure->epoch)
+        return; /* a later head has reported */
     figure->epoch = usage->epoch;
-    figure->beat = beat;
     figure->flags = usage->flags;
     /* While a head counts, the chain's last known amount stands. */
     if ((usage->flags & WIRE_USAGE_UNCOUNTED) == 0)
@@ -438,7 +429,7 @@ void cm_quotas_told(struct cm_core *core, struct cm_live *live, const struct wir
     if (beat->quotas_term != core->term)
         return;
     for (uint32_t i = 0; i < beat->usages_count; i++)
-        take(core, &beat->usages[i], beat->beat);
+        take(core, &beat->usages[i]);
     live->quotas_heard = u64_max(live->quotas_heard, beat->quotas_heard);
     live->quotas_used = u64_max(live->quotas_used, beat->quotas_used);
 }

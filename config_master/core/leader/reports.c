@@ -81,7 +81,7 @@ void cm_reports_record(struct cm_core *core, struct wire_member sender,
     if ((report->flags & WIRE_REPORT_HALTED) != 0 &&
         !(cm_member_equal(seen->member, sender) && (seen->flags & WIRE_REPORT_HALTED) != 0))
         note_halted(core, sender, report);
-    /* An epoch that was entered stays acknowledged (R5): a late heartbeat takes nothing back. */
+    /* An epoch that was entered stays acknowledged (R5). */
     uint64_t epoch = report->epoch;
     if (cm_member_equal(seen->member, sender) && seen->epoch > epoch)
         return;

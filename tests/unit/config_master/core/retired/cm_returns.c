@@ -3,6 +3,7 @@
 
 #include "base/buf.h"
 #include "base/features.h"
+#include "config_master/core/leader/rescue.h"
 #include "tests/unit/base/suite.h"
 #include "tests/unit/config_master/core/world.h"
 
@@ -237,6 +238,39 @@ START_TEST(the_newest_replica_that_can_catch_up_joins_first)
 }
 END_TEST
 
+/* An earlier heartbeat of the same process, from a time when it had no stale replica. */
+static void be_late(const struct world_node *node, struct wire_heartbeat *beat)
+{
+    (void)node;
+    beat->beat -= 2;
+    for (uint32_t i = 0; i < beat->chains_count; i++)
+        ((struct wire_chain_report *)beat->chains)[i].flags = 0;
+}
+
+static unsigned replicas_known_on(uint32_t id)
+{
+    unsigned count = 0;
+    for (uint32_t chain = 0; chain < CHAINS; chain++)
+        count += cm_rescue_is_intact(world.core, id, chain);
+    return count;
+}
+
+START_TEST(a_late_heartbeat_does_not_hide_a_stale_replica)
+{
+    start("abc");
+    stop_host('a');
+    world_run(&world, 10 * SECOND_US);
+    start_host('a');
+    world_run(&world, SECOND_US);
+    unsigned known = replicas_known_on(1);
+    ck_assert_uint_gt(known, 0);
+    world.on_beat = be_late;
+    world_beat(&world, world_node(&world, 1));
+    ck_assert_uint_eq(replicas_known_on(1), known);
+    world_release(&world);
+}
+END_TEST
+
 SUITE_MAIN("cm_returns", two_of_three_hosts_return_and_copy_nothing,
            a_disk_that_starts_first_waits_for_the_other_disk_of_its_host,
            a_new_leader_waits_for_the_disks_of_a_host_that_is_starting,
@@ -244,4 +278,5 @@ SUITE_MAIN("cm_returns", two_of_three_hosts_return_and_copy_nothing,
            a_full_resync_gives_way_to_a_host_that_returns,
            a_host_that_returns_need_not_wait_for_one_that_a_new_leader_guesses,
            nodes_that_return_long_before_the_last_replica_copy_nothing,
-           the_newest_replica_that_can_catch_up_joins_first)
+           the_newest_replica_that_can_catch_up_joins_first,
+           a_late_heartbeat_does_not_hide_a_stale_replica)
