@@ -29,7 +29,8 @@ class Programs(TwoHosts):
         def build():
             run("cmake", "-GNinja", "-Bbuild", "-DCMAKE_BUILD_TYPE=Debug", "-DCATENA_TESTS=OFF", cwd=there)
             run("ninja", "-Cbuild", "-j2", target, cwd=there)
-            self.assertIn("no work to do", run("ninja", "-Cbuild", target, cwd=there))
+            again = run("ninja", "-Cbuild", target, cwd=there)  # it checks the version each time
+            self.assertNotRegex(again, "Building|Linking|Re-running")
 
         def commit():
             (here / "README.md").write_text("changed")
