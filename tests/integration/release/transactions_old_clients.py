@@ -58,14 +58,26 @@ def keys_on(node):
             yield str(number)
 
 
+NODES = {each["id"]: each for each in json.loads(run(CATENA, "status", "--json"))["nodes"]}
+
+
 @contextlib.contextmanager
 def paused(node):
-    pid = next(each["pid"] for each in json.loads(run(CATENA, "status", "--json"))["nodes"] if each["id"] == node)
-    os.kill(pid, signal.SIGSTOP)
+    os.kill(NODES[node]["pid"], signal.SIGSTOP)
     try:
         yield
     finally:
-        os.kill(pid, signal.SIGCONT)
+        os.kill(NODES[node]["pid"], signal.SIGCONT)
+
+
+def wait_until_connected(client, node):
+    """The node has answered the client's greeting: more has arrived than the eight bytes of nng's own handshake."""
+    deadline = time.monotonic() + 30
+    while time.monotonic() < deadline:
+        sockets = run("ss", "--tcp", "--info", "--processes", "--oneline", "dst", NODES[node]["address"])
+        if any(int(count) > 8 for count in re.findall(rf"pid={client.pid},.* bytes_received:(\d+)", sockets)):
+            return
+    sys.exit(f"FAILED: the client did not connect to node {node}")
 
 
 def repeat_until_it_waits(request, *arguments):
@@ -86,8 +98,11 @@ def meet_intents(kills_client):
     section(f"intents whose home is paused, of a {'killed' if kills_client else 'live'} client")
     run(*transaction([HOME, READ, WRITTEN, FREE], 1))
     check("the first generation", [s3_get(key) for key in (HOME, READ)] == [1, 1])
-    with paused(1):
-        client = subprocess.Popen(transaction([HOME, READ, WRITTEN], 2), stdout=subprocess.DEVNULL)
+    with contextlib.ExitStack() as home:
+        with paused(2):  # a client prepares nothing until it is connected to both heads (R173)
+            client = subprocess.Popen(transaction([HOME, READ, WRITTEN], 2), stdout=subprocess.DEVNULL)
+            wait_until_connected(client, 1)
+            home.enter_context(paused(1))
         reads = [repeat_until_it_waits(s3_get, READ), pool.submit(old_cat, READ), pool.submit(s3_list, READ)]
         write = pool.submit(s3_put, WRITTEN, 3)
         if kills_client:
