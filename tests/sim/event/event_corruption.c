@@ -354,13 +354,26 @@ void corruption_scrub_all(struct world *world)
         sim_node_scrub(process_find(world, SIM_NODE, id));
 }
 
+/* The master that seems to lead may be paused, and replaced without knowing it. */
+static bool is_superseded(struct world *world, const struct plan_row *row)
+{
+    for (uint32_t id = 1; id <= world->options.nodes; id++) {
+        struct sim_process *node = process_find(world, SIM_NODE, id);
+        struct cn_chain_view view;
+        if (sim_node_core(node) != NULL && cn_core_view(sim_node_core(node), row->chain, &view) &&
+            view.epoch > row->epoch)
+            return true;
+    }
+    return false;
+}
+
 /* The replica that is spared must not be about to leave or to lose its disk: nothing could know
  * then that it has the last intact copy. */
 static bool is_steady(struct world *world, const struct cm_chain *chain)
 {
     const struct plan_row *row = &chain->active;
     if (chain->has_decided || row->joiner.node != 0 || row->members_count < 2 ||
-        row->members_count > world->options.replicas)
+        row->members_count > world->options.replicas || is_superseded(world, row))
         return false;
     for (uint32_t i = 0; i < row->members_count; i++) {
         const struct sim_process *node = process_find(world, SIM_NODE, row->members[i].node);
