@@ -10,7 +10,7 @@ integration_script(disk_sweep_sample sweep.py 600 ${programs} --placement only -
 # Each cell of `all` has the damage of `one`, and more.
 foreach(moment running start)
   integration_script(disk_sweep_all_${moment} sweep.py 3400 long ${programs} --placement all --only /${moment}$ --thin)
-  integration_script(disk_sweep_only_${moment} sweep.py 3400 long ${programs} --placement only --only /${moment}$)
+  integration_script(disk_sweep_only_${moment} sweep.py 3400 long ${programs} --placement only --only /${moment}$ --thin)
 endforeach()
 foreach(file_system btrfs xfs)
   integration_script(disk_sweep_${file_system} sweep.py 1700 long ${programs} --file-system ${file_system} --sample 60)

@@ -70,7 +70,7 @@ def shuffled(names, seed):
 
 
 def thinned(names, seed):
-    """Each fault once for each file without records. The cells of the only host cover its other ages, places and moments."""
+    """Each fault once for each placement of a file without records. Such a file is checked as a whole, or never read."""
     kept = {}
     for name in shuffled(names, seed):
         cell = Cell.named(name)
