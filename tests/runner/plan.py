@@ -182,26 +182,26 @@ PARTS = {
     "faults": integration(21, "full and corrupt disks; the checks of catena-chaos; a short endurance run", FAULTS, [
         some(10, FAULTS, f"{SOAKS}|endurance"),
     ]),
-    "disks-1": disk_sweep(25, "on all three hosts, before a start", "all_start", "all"),
+    "disks-1": disk_sweep(29, "on all three hosts, before a start", "all_start", "all"),
     "disks-2": disk_sweep(33, "on all three hosts, while they run", "all_running", "all"),
-    "disks-3": disk_sweep(36, "on the only host; samples on btrfs and XFS", "only_start|only_running|btrfs|xfs", "only|btrfs|xfs"),
+    "disks-3": disk_sweep(45, "on the only host; samples on btrfs and XFS", "only_start|only_running|btrfs|xfs", "only|btrfs|xfs"),
     "s3": integration(27, "all S3 clients; the sweep of rules; the gateway under load and while nodes are killed", S3, [
         named("s3_sweep_sampled_[0-9]", few_wait),
         some(6, S3, "s3_(sweep_all|clients_all|memory|many_uploads|copy_5gb|atomic_long|terraform)|console|sts_iceberg"),
     ]),
-    "mount": integration(35, "real programs, failures and random trees on mounts", MOUNT, [
+    "mount": integration(33, "real programs, failures and random trees on mounts", MOUNT, [
         named("tree_model_sampled", few_wait),
         some(2, MOUNT, f"{SOAKS}|mount_(programs|times)|tree_model_many"),
     ]),
-    "containers": integration(30, "the container image, the Compose files and the Helm chart", long_tests("containers", alone), [
+    "containers": integration(28, "the container image, the Compose files and the Helm chart", long_tests("containers", alone), [
         named("container_(run|compose_three_containers|chart_values)", alone),
     ], ("containers",)),
-    "releases": integration(38, "what a release consists of, benchmarks, upgrades from every release", long_tests("release", few_wait), [
+    "releases": integration(42, "what a release consists of, benchmarks, upgrades from every release", long_tests("release", few_wait), [
         named("packages|release_artifacts", alone),
         Step("", "release", "-L ^long$ -R ^released_cluster_", few_wait, sample=1),
         Step("", "release", "-L ^long$ -R ^bench_(mixed|transactions|shapes|coding)$", few_wait, sample=1),
     ], ("bench", "release", "platforms", "containers")),
-    "systems": platform(20, "the units under systemd; tools/quickstart on Debian 13", "systemd|debian_13", "systemd"),
+    "systems": platform(8, "the units under systemd; tools/quickstart on Debian 13", "systemd|debian_13", "systemd"),
     "newest": platform(10, "unit tests with the newest gcc, RocksDB and nng", "newest", "newest_sampled"),
     "arm64": platform(17, "unit tests for arm64 under qemu-user", "arm64", "arm64_sampled"),
     "sim": Part(15, "ten minutes of simulated clusters; determinism across compilers", [
@@ -220,7 +220,7 @@ PARTS = {
     "planted": Part(4, "some test has to notice each planted bug", [
         Step("planted bugs", "planted", "-R ^(planted_(quick|model_.*|sim_.*)|long_parts)$", alone),
     ], [named("planted_sampled|long_parts", alone, "planted")]),
-    "planted-chaos": Part(45, "catena-chaos has to notice bugs that are planted in real processes", [
+    "planted-chaos": Part(41, "catena-chaos has to notice bugs that are planted in real processes", [
         Step("planted bugs in real processes", "planted", "-R ^planted_chaos_all_", all_three),
     ], [named("planted_chaos_sampled_[0-9]", all_three, "planted")]),
     "coding": Part(24, "erasure coding: lost holders, operations, bad input, and pairs of faults", [
