@@ -184,7 +184,7 @@ PARTS = {
     ]),
     "disks-1": disk_sweep(29, "on all three hosts, before a start", "all_start", "all"),
     "disks-2": disk_sweep(33, "on all three hosts, while they run", "all_running", "all"),
-    "disks-3": disk_sweep(45, "on the only host; samples on btrfs and XFS", "only_start|only_running|btrfs|xfs", "only|btrfs|xfs"),
+    "disks-3": disk_sweep(32, "on the only host; samples on btrfs and XFS", "only_start|only_running|btrfs|xfs", "only|btrfs|xfs"),
     "s3": integration(27, "all S3 clients; the sweep of rules; the gateway under load and while nodes are killed", S3, [
         named("s3_sweep_sampled_[0-9]", few_wait),
         some(6, S3, "s3_(sweep_all|clients_all|memory|many_uploads|copy_5gb|atomic_long|terraform)|console|sts_iceberg"),
