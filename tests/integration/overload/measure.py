@@ -18,7 +18,12 @@ OVERLOAD_SECONDS = 5
 QUEUED_SECONDS = 3  # the work that may be outstanding during the overload
 OUTSTANDING_MAX = 3072
 PROBE_SECONDS = 0.4
+CONTROL_SECONDS = 20
 PEAK_MISSED = 1.3  # an overload that achieves this much of the peak shows that the peak is higher
+
+
+def upper_quartile(values):
+    return sorted(values)[len(values) * 3 // 4]
 
 
 def count_evictions(cluster, start, since, removed_replicas):
@@ -44,6 +49,7 @@ class Measurement:
         self.probe = Generator(program, Load("put", KIB))  # a put needs every node, link and disk
         self.cold = Generator(program, Load("get", MIB, int(cell.resource.backlog_bytes * length) // MIB, "cold"))
         self.result = Result(is_cpu_limited=cell.resource.limits_cpu)
+        self.needs_control = False  # latency stayed high, and the job was still running
 
     def keep_cold(self):
         # Dropping a file's cache also writes its dirty pages, and this process is not throttled.
@@ -54,8 +60,7 @@ class Measurement:
         """The upper quartile for small puts, one at a time through each gateway."""
         self.probe.start(3, PROBE_SECONDS)
         responses = self.probe.finish()
-        times = sorted(response.end - response.start if response.outcome == "ok" else math.inf for response in responses)
-        return times[len(times) * 3 // 4]
+        return upper_quartile([response.end - response.start if response.outcome == "ok" else math.inf for response in responses])
 
     def run_load(self, outstanding, seconds, rate=0):
         machine = Machine()
@@ -99,13 +104,16 @@ class Measurement:
         return max(response.end for response in self.generator.responses)
 
     def recover(self, drained, normal):
-        while True:
-            waited = time.monotonic() - drained
-            if self.latency() <= 2 * normal + 0.01:
-                self.result.recovery_seconds = waited
-                return
-            if time.monotonic() - drained > RECOVERY_SECONDS_MAX:
-                return
+        result = self.result
+        result.normal_latency = normal
+        while not result.latencies or (result.recovery_seconds == math.inf and time.monotonic() - drained <= RECOVERY_SECONDS_MAX):
+            result.latencies.append((time.monotonic() - drained, self.latency()))
+        self.needs_control = result.recovery_seconds == math.inf and self.cell.job is not None and self.is_job_at_work()
+
+    def is_job_at_work(self):
+        """A rebuild of fragments can end before the resync of the same node."""
+        status = self.cluster.status()
+        return self.cell.job.is_running(status) or min(replica_counts(status).values()) < REPLICAS
 
     def note_job(self, when):
         with contextlib.suppress(Failure):  # masters that do not answer have other consequences, which are judged
@@ -132,18 +140,40 @@ class Measurement:
                     clock = datetime.datetime.fromtimestamp(start + offset, datetime.UTC).strftime("%T.%f")[:-3]
                     print(f"{name} {operation} {number} start={clock} seconds={end - start:.3f} {outcome}", file=output)
 
+    def begin(self):
+        cell, cluster = self.cell, self.cluster
+        self.generator.store()
+        if cell.job:
+            self.cold.store()
+            cell.job.prepare(cluster)
+        cell.resource.limit(cluster)
+        if cell.job:
+            cell.job.begin(cluster)
+
+    def await_replicas(self):
+        return self.cluster.await_status("every chain has all its replicas", lambda status: set(replica_counts(status).values()) == {REPLICAS})
+
+    def control(self):
+        """The latency beside the job without any load. It rises as an erased node joins chains, and puts reach its busy disk."""
+        self.await_replicas()
+        try:
+            self.begin()
+            deadline = time.monotonic() + CONTROL_SECONDS * self.length
+            latencies = [self.latency()]
+            while self.is_job_at_work() and time.monotonic() < deadline:
+                latencies.append(self.latency())
+        finally:
+            self.lift()
+        if math.inf in latencies:
+            raise Failure("small puts fail without any load")
+        return upper_quartile(latencies)
+
     def run(self):
         cell, cluster, result = self.cell, self.cluster, self.result
         since = time.monotonic()
-        start = cluster.await_status("every chain has all its replicas", lambda status: set(replica_counts(status).values()) == {REPLICAS})
+        start = self.await_replicas()
         try:
-            self.generator.store()
-            if cell.job:
-                self.cold.store()
-                cell.job.prepare(cluster)
-            cell.resource.limit(cluster)
-            if cell.job:
-                cell.job.begin(cluster)
+            self.begin()
             began = time.monotonic()
             cluster.reset_peak_memory()
             normal = self.latency()

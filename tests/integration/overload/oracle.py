@@ -34,7 +34,8 @@ class Result:
     is_cpu_limited: bool = False  # by the cell
     peak: Phase = Phase()
     overloaded: Phase = Phase()
-    recovery_seconds: float = math.inf
+    normal_latency: float = 0
+    latencies: list = field(default_factory=list)  # after the overload: (seconds since its last response, latency)
     failures: collections.Counter = field(default_factory=collections.Counter)
     unreadable: collections.Counter = field(default_factory=collections.Counter)
     evictions: int = 0
@@ -47,6 +48,10 @@ class Result:
     @property
     def ratio(self):
         return self.overloaded.throughput / self.peak.throughput if self.peak.throughput > 0 else 0
+
+    @property
+    def recovery_seconds(self):
+        return next((waited for waited, latency in self.latencies if latency <= 2 * self.normal_latency + 0.01), math.inf)
 
     @property
     def speed(self):

@@ -3,6 +3,7 @@
 
 import math
 import random
+import shutil
 import sys
 import time
 
@@ -54,25 +55,40 @@ class Sweep:
             self.cluster = Cluster(self.options.programs, self.network, self.work, cell.resource.needs_block_devices)
             self.cluster.start()
 
+    def measurement(self, cell):
+        self.provide_cluster(cell)
+        return Measurement(cell, self.cluster, self.options.generator, self.options.length)
+
+    def measure(self, cell, logs):
+        measurement = self.measurement(cell)
+        result = measurement.run()
+        if violations(result):
+            measurement.keep_responses(self.cluster.live / "responses.log")
+            self.cluster.keep_logs(logs)
+        if measurement.needs_control:
+            self.discard_cluster()
+            result.normal_latency = self.measurement(cell).control()
+            result.notes.append(f"with the job alone, puts take {result.normal_latency:.3f} s")
+            if not violations(result):
+                shutil.rmtree(logs)
+        return result
+
     def run(self, cell):
         start = time.monotonic()
+        logs = self.work / cell.name.replace("/", "-")
         try:
-            self.provide_cluster(cell)
-            measurement = Measurement(cell, self.cluster, self.options.generator, self.options.length)
-            result = measurement.run()
+            result = self.measure(cell, logs)
         except sandbox.Failure as failure:
             problems = [str(failure)]
+            self.cluster.keep_logs(logs)
             print(f"{cell.name:<28}FAILED: {failure}", flush=True)
         else:
             problems = violations(result)
             print(row(cell, result, time.monotonic() - start, "FAILED: " + "; ".join(problems) if problems else "ok"), flush=True)
             if result.overloaded.usage < SATURATED:
                 self.unsaturated.append(cell.name)
-            if problems:
-                measurement.keep_responses(self.cluster.live / "responses.log")
         if problems:
             self.failed.append(cell.name)
-            self.cluster.keep_logs(self.work / cell.name.replace("/", "-"))
         if problems or cell.job:  # the masters remember failures, and a job changes what the cluster stores
             self.discard_cluster()
 
