@@ -89,7 +89,8 @@ static enum err file_take(struct value_log *log, uint64_t id, int *ret_fd,
     } else if (place != NULL) {
         if (place->fd != fd && place->fd >= 0)
             close(place->fd);
-        place->fd = fd;
+        if (place->users == 0) /* users read it without the mutex */
+            place->fd = fd;
         place->segment = id;
         place->users++;
         place->used_at = ++log->file_clock;

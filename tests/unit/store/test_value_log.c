@@ -1,6 +1,7 @@
 #include <check.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <pthread.h>
 #include <stdlib.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
@@ -562,6 +563,38 @@ START_TEST(segment_being_filled_goes_at_rest_when_it_is_all_garbage)
 }
 END_TEST
 
+enum { SHARED_VALUES = 9, SHARED_KEY_BYTES = sizeof "key-0000" - 1 };
+static struct value_pointer shared_pointers[SHARED_VALUES];
+static _Atomic unsigned failed_reads;
+
+static void *read_with_and_without_waiting(void *unused)
+{
+    uint8_t into[VALUE_BYTES + sizeof "head"];
+    for (unsigned i = 0; i < 300; i++) {
+        const struct value_pointer *pointer = &shared_pointers[i / 10 % SHARED_VALUES];
+        failed_reads += value_log_read(value_log, pointer, SHARED_KEY_BYTES, into) != ERR_OK;
+        enum err err = value_log_read_cached(value_log, pointer, SHARED_KEY_BYTES,
+                                             i % 2 == 0 ? VALUE_TRY : VALUE_LOOK, into);
+        failed_reads += err != ERR_OK && err != ERR_NOT_READY && err != ERR_UNSUPPORTED;
+    }
+    return unused;
+}
+
+/* Three segments compete for two open files. The thread sanitizer is the other judge. */
+START_TEST(threads_share_the_open_files)
+{
+    for (unsigned i = 0; i < SHARED_VALUES; i++)
+        shared_pointers[i] = must_append(i, VALUE_BYTES);
+    ck_assert_int_eq(value_log_sync(value_log), ERR_OK);
+    pthread_t threads[4];
+    for (unsigned i = 0; i < 4; i++)
+        ck_assert_int_eq(pthread_create(&threads[i], NULL, read_with_and_without_waiting, NULL), 0);
+    for (unsigned i = 0; i < 4; i++)
+        ck_assert_int_eq(pthread_join(threads[i], NULL), 0);
+    ck_assert_uint_eq(failed_reads, 0);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("value_log");
@@ -577,6 +610,7 @@ int main(void)
     tcase_add_test(tcase, without_descriptors_the_log_uses_its_own);
     tcase_add_test(tcase, a_passing_shortage_is_waited_for);
     tcase_add_test(tcase, only_cold_records_leave_the_cache_after_their_sync);
+    tcase_add_test(tcase, threads_share_the_open_files);
     tcase_add_test(tcase, damaged_value_is_corrupt);
     tcase_add_test(tcase, missing_or_short_segment_is_corrupt);
     tcase_add_test(tcase, segment_that_rows_name_and_that_is_missing_is_told);
