@@ -34,7 +34,7 @@ absent=2
 switch_off node-3 master-1 node-1 master-3 node-2 master-2
 began_on=$(date +%s%N)
 for id in 1 2 3; do start_master "$id"; done
-for id in 1 2 3; do [ "$id" -eq "$absent" ] || start_node "$id"; done
+start_nodes 1 3
 until_true 20 "the cluster is writable without node $absent" is_writable
 say "without node $absent: writable after $((($(date +%s%N) - began_on) / 1000000)) ms, $(($(copies) - before)) copies"
 members_are 2 >/dev/null || complain "not every chain has two members"

@@ -82,6 +82,10 @@ start() {
     rm -f "$dir/ready"
     "$@" >>"$work/$name.log" 2>&1 </dev/null &
     pid_of[$name]=$!
+    [ -n "${no_wait:-}" ] || await_ready "$name" "$dir"
+}
+await_ready() {
+    local name=$1 dir=$2
     until_true 30 "$name is ready" is_ready_or_dead "$name" "$dir"
     kill -0 "${pid_of[$name]}" 2>/dev/null || die "$name ended: $(tail -n 3 "$work/$name.log")"
 }
@@ -99,6 +103,11 @@ start_node() {
     shift
     start "$name" "$dir" "$bin/catena-node" --id "$id" --dir "$dir" --cluster "$cluster_uuid" \
         --masters "$CATENA_MASTERS" "$@"
+}
+start_nodes() { # ID...: at the same time, as when the power returns
+    local id
+    for id; do no_wait=1 start_node "$id"; done
+    for id; do await_ready "node-$id" "$work/node-$id"; done
 }
 choose_addresses() { # FIRST LAST: of masters
     local i
