@@ -58,7 +58,7 @@ foreach(call put list append lock_fence cluster_get access_key_revoke admin_node
   target_link_options(catena-chaos PRIVATE LINKER:--wrap=catena_${call})
 endforeach()
 
-foreach(share 1 2 3)
-  add_test(NAME planted_chaos_all_${share} COMMAND ${CMAKE_CURRENT_LIST_DIR}/chaos_planted.sh ${bin} . ${share}/3)
+foreach(share RANGE 1 12)
+  add_test(NAME planted_chaos_all_${share} COMMAND ${CMAKE_CURRENT_LIST_DIR}/chaos_planted.sh ${bin} . ${share}/12)
   set_tests_properties(planted_chaos_all_${share} PROPERTIES LABELS "planted;long" TIMEOUT 3600)
 endforeach()
