@@ -6,6 +6,7 @@ import contextlib
 import json
 import os
 import re
+import shutil
 import signal
 import subprocess
 import sys
@@ -33,6 +34,7 @@ SANITIZER_OPTIONS = {
 }
 # What tools/quickstart tells its user to export. No test may find that cluster.
 USERS_CLUSTER = ("CATENA_MASTERS", "AWS_ENDPOINT_URL", "AWS_REGION", "AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY")
+SCRATCH_GB = 5  # the clusters of the default run hold up to 4 GB at a time
 SYSTEM_PYTHON = Path("/usr/bin/python3")
 # The kernel shares the CPUs among sessions before it looks at a process's policy, so the build's session must yield too.
 WHEN_IDLE = ["sh", "-c", 'echo 19 >/proc/self/autogroup; exec chrt --idle 0 "$@"', "sh"]
@@ -45,6 +47,13 @@ def clock(seconds):
 def is_debian_12():
     path = Path("/etc/os-release")
     return path.exists() and "VERSION_CODENAME=bookworm" in path.read_text().splitlines()
+
+
+def check_scratch_space():
+    directory = os.environ.get("TMPDIR") or "/tmp"
+    free = shutil.disk_usage(directory).free / 1e9 if Path(directory).is_dir() else 0
+    if free < SCRATCH_GB:
+        sys.exit(f"tests/run: the tests need {SCRATCH_GB} GB in {directory}, which has {free:.1f} GB free. Set TMPDIR to a larger directory.")
 
 
 def with_descendants(pid):
@@ -290,6 +299,8 @@ def main():
         return 0
     names = options.long if options.release is None else options.release
     parts = {} if names is None else {name: plan.PARTS[name] for name in names or plan.PARTS}
+    if not options.list and not options.quick:
+        check_scratch_space()
     signal.signal(signal.SIGTERM, signal.default_int_handler)
     run = Run(REPOSITORY, options.jobs, Tally(read_expected(HERE / "expected_skips.txt"), options.strict))
     if not options.list and not run.install({"test"}.union(*(part.packages for part in parts.values()))):

@@ -297,6 +297,11 @@ class Files(unittest.TestCase):
         self.assertEqual(presets("--long"), {"release", "asan", "tsan"})
         self.assertEqual(presets("--long", "sim"), set())
 
+    def test_too_little_scratch_space_is_refused_before_anything_is_built(self):
+        with mock.patch.object(main, "Run") as run, mock.patch("sys.argv", ["tests/run"]), mock.patch.object(main, "SCRATCH_GB", 10**9):
+            self.assertRaisesRegex(SystemExit, "GB free. Set TMPDIR", main.main)
+        run.assert_not_called()
+
     def test_the_version_gives_a_seed(self):
         self.assertGreaterEqual(tier.seed_of_version(main.REPOSITORY), 500)
 
