@@ -244,7 +244,7 @@ static bool roll_back_one(struct world *world)
 {
     const struct raft *leader = raft_of_leader(world);
     rollback.victim = master_of(world, (uint32_t)events_draw(1, world->options.masters));
-    if (leader == NULL || raft_configuration(leader)->count < 3 ||
+    if (leader == NULL || !fault_can_spare_master(leader) ||
         !is_member(leader, rollback.victim->id))
         return false;
     rollback.victim->is_held = true;

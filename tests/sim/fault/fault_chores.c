@@ -6,6 +6,7 @@
 #include "config_master/core/retired/need.h"
 #include "config_master/core/state/cm_state.h"
 #include "config_master/core/state/group_table.h"
+#include "config_master/raft/internal.h"
 #include "config_master/server/server.h"
 #include "tests/sim/check/excuses.h"
 #include "tests/sim/deletion/losses.h"
@@ -263,13 +264,20 @@ void fault_add_master_again(struct sim_process *master)
     begin(master->world, &faults.masters, CHORE_MASTER_REMOVE, 500000);
 }
 
+bool fault_can_spare_master(const struct raft *leader)
+{
+    return raft_configuration(leader)->count >= MASTERS_LEAST &&
+           leader->configuration_index <= raft_commit_index(leader);
+}
+
 /* D11: a master without its disk is out until it was removed and added again. */
 void fault_lose_master(struct world *world)
 {
     const struct raft_configuration *masters = whole_configuration(world);
     struct chore *chore = &faults.masters;
     struct sim_process *master = fault_pick(world, SIM_MASTER);
-    if (chore->stage != CHORE_IDLE || masters == NULL || !is_member(masters, master->id))
+    if (chore->stage != CHORE_IDLE || masters == NULL || !is_member(masters, master->id) ||
+        !fault_can_spare_master(server_raft(leader_of_masters(world))))
         return;
     world_trace(world, "fault: %s loses its disk", master->name);
     ledger_fault(world, LEDGER_FAULT_LOSE_MASTER, master, FELT_US);

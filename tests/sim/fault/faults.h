@@ -106,6 +106,10 @@ bool fault_drain(struct world *world);
 void fault_drains_begin(struct world *world);
 void fault_transfer(struct world *world);
 void fault_masters(struct world *world);
+/* Whether the masters keep a quorum without one of them. A master whose addition is not committed
+ * does not count: the others may never hear of it. */
+struct raft;
+bool fault_can_spare_master(const struct raft *leader);
 void fault_lose_master(struct world *world);
 /* The operator removes the master and adds it again. No other change of masters may be under way.
  */
