@@ -65,7 +65,7 @@ uint32_t cm_moves_leaver(const struct cm_core *core, uint32_t chain, uint32_t *r
     return 0;
 }
 
-/* An order counts once: a joiner that was cancelled would be taken in again at once, and again. */
+/* An order is for one configuration. Later it would restart a cancelled move, or block a repair. */
 static void forget_order(struct cm_moves *moves, uint32_t chain)
 {
     uint32_t kept = 0;
@@ -81,8 +81,8 @@ void cm_moves_row_changed(struct cm_core *core, uint32_t number)
     struct cm_chain_book *book = &core->books[number];
     const struct cm_chain *chain = &core->state->chains[number];
     moves->is_due = true;
+    forget_order(moves, number);
     if (book->leaver == 0 && chain->leaver != 0) {
-        forget_order(moves, number);
         moves->under_way++;
         moves->left -= moves->left > 0 ? 1 : 0;
     } else if (book->leaver != 0 && chain->leaver == 0) {
