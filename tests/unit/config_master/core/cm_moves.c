@@ -5,6 +5,7 @@
 
 #include "base/buf.h"
 #include "base/features.h"
+#include "config_master/core/leader/moves.h"
 #include "tests/unit/config_master/core/world.h"
 
 enum { SETTLE_US = 2000000, CHAINS = 24 };
@@ -425,6 +426,25 @@ START_TEST(the_death_of_who_was_to_leave_ends_the_move_with_the_same_copy)
 }
 END_TEST
 
+/* A link fails in the tick in which the first move is ordered. The planner does not take a leaver
+ * as a joiner, so the order must not outlast the removal: its node might be the one to catch up. */
+START_TEST(an_order_to_move_ends_when_a_failure_shortens_the_chain)
+{
+    start(3);
+    add_node(4);
+    set_syncs(false);
+    world_run(&world, SETTLE_US - 400000);
+    world.nodes[0].accuses = 2;
+    while (count_in_story("moves-planned") + count_in_story("link-bad") == 0)
+        world_run(&world, 10000);
+    ck_assert_uint_eq(count_in_story("moves-planned") + count_in_story("link-bad"), 2);
+    while (world_row(&world, 0)->members_count == 3)
+        world_run(&world, 10000);
+    uint32_t to = 0;
+    ck_assert_uint_eq(cm_moves_leaver(world.core, 0, &to), 0);
+}
+END_TEST
+
 /* What status says of chain 0: "why | next | advice", with the seconds since. */
 static const char *trouble(uint64_t *ret_since_s)
 {
@@ -567,6 +587,7 @@ int main(void)
     tcase_add_test(tcase, the_death_of_who_was_to_leave_ends_the_move_with_the_same_copy);
     tcase_add_test(tcase, status_does_not_call_replicas_dead_whose_nodes_are_back);
     tcase_add_test(tcase, status_tells_of_moves_before_they_are_planned);
+    tcase_add_test(tcase, an_order_to_move_ends_when_a_failure_shortens_the_chain);
     suite_add_tcase(suite, tcase);
     SRunner *runner = srunner_create(suite);
     srunner_run_all(runner, CK_ENV);
