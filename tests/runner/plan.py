@@ -220,7 +220,7 @@ PARTS = {
     "planted": Part(4, "some test has to notice each planted bug", [
         Step("planted bugs", "planted", "-R ^(planted_(quick|model_.*|sim_.*)|long_parts)$", alone),
     ], [named("planted_sampled|long_parts", alone, "planted")]),
-    "planted-chaos": Part(41, "catena-chaos has to notice bugs that are planted in real processes", [
+    "planted-chaos": Part(21, "catena-chaos has to notice bugs that are planted in real processes", [
         Step("planted bugs in real processes", "planted", "-R ^planted_chaos_all_", half_wait),
     ], [named("planted_chaos_sampled_[0-9]", all_three, "planted")]),
     "coding": Part(24, "erasure coding: lost holders, operations, bad input, and pairs of faults", [
