@@ -6,6 +6,8 @@
 #include "chainnode/core/format/rows_sum.h"
 #include "chainnode/core/integrity/content.h"
 #include "chainnode/core/integrity/counts.h"
+#include "chainnode/core/replica/heirs.h"
+#include "chainnode/core/replica/key_log.h"
 #include "chainnode/core/replica/lineage.h"
 #include "chainnode/core/replica/structs.h"
 #include "chainnode/core/rescue/rescue_steps.h"
@@ -128,6 +130,8 @@ static void end(struct cn_core *core, struct cn_chain *chain, const struct cn_ch
         .epoch = chain->epoch,
         .is_complete = is_complete,
         .is_syncing = !is_complete,
+        /* It lacks the leftovers of the chain's own splits, so it cannot catch up (R66). */
+        .trust.is_unverified = job->splits > cn_born_splits(core, chain) && cn_catch_up_is_on(core),
     };
     if (!are_sessions_inherited(source) && chain->session_floor > state.session_floor)
         state.session_floor = chain->session_floor;

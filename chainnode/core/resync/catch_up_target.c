@@ -14,7 +14,6 @@
 #include "chainnode/core/replica/key_log.h"
 #include "chainnode/core/replica/lineage.h"
 #include "chainnode/core/state/entry.h"
-#include "chainnode/core/state/record_facts.h"
 #include "chainnode/core/state/rows_log.h"
 #include "chainnode/core/state/state.h"
 
@@ -273,19 +272,6 @@ static bool advance(struct cn_core *core, struct cn_chain *chain, struct slice r
     return true;
 }
 
-/* A replica that was made from a stale ancestor (R187) has no leftovers of a split (R50), but its
- * position may be from before that split. Then the catch-up brings the source's. */
-static void note_leftover(const struct cn_core *core, struct cn_chain *chain,
-                          const struct change *change)
-{
-    bool is_own = true;
-    if (chain->pruned != 0)
-        (void)cn_record_is_of(core, chain->id, chain->pruned, change->family, change->key,
-                              change->value, &is_own);
-    if (!is_own)
-        chain->pruned = 0;
-}
-
 static bool write_change(struct cn_core *core, struct cn_chain *chain, const struct change *change,
                          struct buf *payload, struct kv_batch *batch)
 {
@@ -298,7 +284,6 @@ static bool write_change(struct cn_core *core, struct cn_chain *chain, const str
     } else if (change->kind == WIRE_SYNC_DELETE) {
         kv_batch_delete(batch, change->family, change->key);
     } else if (!keeps_own_chunk(core, chain, change)) {
-        note_leftover(core, chain, change);
         struct buf *value =
             buf_view(payload, (size_t)(change->value.data - payload->data), change->value.length);
         kv_batch_put(batch, change->family, change->key, slice_of(NULL, 0), value);

@@ -32,7 +32,7 @@ struct cn_key {
 
 /* What decides whether a replica may catch up (R66). All false below feature level 7. */
 struct cn_trust {
-    bool is_unverified; /* a full resync began, and the replica has not served since */
+    bool is_unverified; /* only a full resync will do, until the replica has served again */
     bool is_damaged;    /* it had corrupt records, so a resync has to read its values too */
     bool is_resumable;  /* it is incomplete only because a catch-up has not ended */
     bool has_doubts;    /* chunks of dropped entries are listed (catch_up_target.h) */

@@ -452,12 +452,16 @@ START_TEST(the_head_does_not_rest_between_its_heirs)
 END_TEST
 
 /* Node 3 misses the splits that make chains 1 and 3, and makes its replica of chain 1 from its
- * stale one of chain 0. That replica has no key of chain 3 until the catch-up brings the leftovers.
- */
-START_TEST(a_new_head_deletes_the_leftovers_that_its_catch_up_has_brought)
+ * stale one of chain 0. That replica has none of the leftovers of chain 3. A catch-up would not
+ * bring the open uploads among them, and the replica checksum would not show that. */
+START_TEST(a_replica_that_skipped_a_split_gets_all_leftovers_and_deletes_them)
 {
     world_restart(world, 3);
     join(0, "1", 3);
+    for (unsigned i = 0; i < KEYS; i++) {
+        world_stage(world, 0, name_of("old", i), UPLOAD + KEYS + i, 0, "chunk");
+        world_run(world);
+    }
     world_advance(world, SETTLE_US);
     world_crash(world, 3, SIZE_MAX);
     reconfigure("1");
@@ -475,7 +479,8 @@ START_TEST(a_new_head_deletes_the_leftovers_that_its_catch_up_has_brought)
     world_push_all(world);
     world_advance(world, PRUNE_US);
     ck_assert(world->rows[1].is_synced);
-    ck_assert_uint_eq(world->nodes[3].core->resyncs[WIRE_RESYNC_RETURNED], 1);
+    ck_assert_uint_eq(world_rows(world, 3, CN_FAMILY_UPLOADS, 1),
+                      keys_of("old", 1) + keys_of("old", 3));
     size_t own = keys_of("old", 1) + keys_of("lost", 1);
     ck_assert_uint_gt(world_rows(world, 3, CN_FAMILY_OBJECTS, 1), own);
     world_row_push(world, 1, "13", 0);
@@ -487,6 +492,7 @@ START_TEST(a_new_head_deletes_the_leftovers_that_its_catch_up_has_brought)
     world_push_all(world);
     world_advance(world, PRUNE_US);
     ck_assert_uint_eq(world_rows(world, 3, CN_FAMILY_OBJECTS, 1), own);
+    ck_assert_uint_eq(world_rows(world, 3, CN_FAMILY_UPLOADS, 1), keys_of("old", 1));
 }
 END_TEST
 
@@ -671,7 +677,7 @@ int main(void)
         a_resync_that_does_not_begin_does_not_make_a_replica_miss_a_restart,
         the_keys_of_a_grandchild_are_kept_and_set_aside_too,
         the_head_does_not_rest_between_its_heirs,
-        a_new_head_deletes_the_leftovers_that_its_catch_up_has_brought,
+        a_replica_that_skipped_a_split_gets_all_leftovers_and_deletes_them,
         leftovers_that_a_stale_parent_hides_outlive_its_resync,
         leftovers_in_a_corrupt_block_outlive_the_deletion_of_the_parent,
         an_operator_can_give_up_the_corrupt_leftovers_of_a_stale_parent,
