@@ -260,7 +260,7 @@ def parse_arguments(arguments=None):
     mode.add_argument("--rest", action="store_true", help="what .ci/run adds to the default run: slower tests, and --sanitizers")
     mode.add_argument("--sanitizers", action="store_true", help="the tests under the thread and address sanitizers, and the fuzz targets")
     mode.add_argument("--release", nargs="*", choices=plan.PARTS, metavar="PART",
-                      help="a sample of every part of --long, or of these, in about two hours; needs a clean checkout, and resumes")
+                      help="a sample of every part of --long, or of these, in about an hour; needs a clean checkout, and resumes")
     mode.add_argument("--long", nargs="*", choices=plan.PARTS, metavar="PART",
                       help="these parts of the long tests, each under an hour; without names, the default run, --rest and every part")
     mode.add_argument("--list-parts", action="store_true", help="list the parts of --long")

@@ -193,7 +193,7 @@ PARTS = {
         named("tree_model_sampled", few_wait),
         some(2, MOUNT, f"{SOAKS}|mount_(programs|times)|tree_model_many"),
     ]),
-    "containers": integration(28, "the container image, the Compose files and the Helm chart", long_tests("containers", alone), [
+    "containers": integration(9, "the container image, the Compose files and the Helm chart", long_tests("containers", alone), [
         named("container_(run|compose_three_containers|chart_values)", alone),
     ], ("containers",)),
     "releases": integration(42, "what a release consists of, benchmarks, upgrades from every release", long_tests("release", few_wait), [
