@@ -196,7 +196,7 @@ PARTS = {
     "containers": integration(9, "the container image, the Compose files and the Helm chart", long_tests("containers", alone), [
         named("container_(run|compose_three_containers|chart_values)", alone),
     ], ("containers",)),
-    "releases": integration(42, "what a release consists of, benchmarks, upgrades from every release", long_tests("release", few_wait), [
+    "releases": integration(13, "what a release consists of, benchmarks, upgrades from every release", long_tests("release", few_wait), [
         named("packages|release_artifacts", alone),
         Step("", "release", "-L ^long$ -R ^released_cluster_", few_wait, sample=1),
         Step("", "release", "-L ^long$ -R ^bench_(mixed|transactions|shapes|coding)$", few_wait, sample=1),
