@@ -29,7 +29,7 @@ def stored():
     """Every version and upload, and every local file, with something that changes when it is written."""
     found = {("file", path.name, ""): path.stat().st_mtime_ns for path in Path().iterdir()}
     for bucket in BUCKETS:
-        text = s3.request("GET", bucket, None, {"versions": ""}, headers={"x-catena-time-precision": "ms"}).body.decode()
+        text = s3.request("GET", bucket, None, {"versions": ""}).body.decode()
         text += s3.request("GET", bucket, None, {"uploads": ""}).body.decode()
         for _, entry in re.findall("<(Version|DeleteMarker|Upload)>(.*?)</\\1>", text, re.S):
             key, name = re.search("<Key>(.*?)</Key>.*?Id>(.*?)<", entry, re.S).groups()

@@ -110,7 +110,7 @@ class Site:
     def histories(self, bucket, prefix=""):
         """For each key, all that S3 shows of its versions but their ids; the oldest first."""
         found = {}
-        listing = self.s3("GET", bucket, {"versions": "", "prefix": prefix}, headers={"x-catena-time-precision": "ms"}).body.decode()
+        listing = self.s3("GET", bucket, {"versions": "", "prefix": prefix}).body.decode()
         equal(element("IsTruncated", listing), "false")
         for kind, entry in re.findall(r"<(Version|DeleteMarker)>(.*?)</\1>", listing):
             key, query = element("Key", entry), {"versionId": element("VersionId", entry)}

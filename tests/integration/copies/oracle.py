@@ -33,7 +33,7 @@ def xml(answer):
 
 def versions(site, bucket):
     """The entries of each key, newest first."""
-    root, found = xml(site.s3.must("GET", bucket, query={"versions": ""}, headers={"x-catena-time-precision": "ms"})), {}
+    root, found = xml(site.s3.must("GET", bucket, query={"versions": ""})), {}
     assert root.findtext("IsTruncated") == "false"
     for entry in root:
         if entry.tag in ("Version", "DeleteMarker"):

@@ -192,11 +192,21 @@ class Effects(Rules):
         for key in "abc":
             self.put(key)
         of_head = [parsedate_to_datetime(self.get(key).headers["last-modified"]).strftime("%Y-%m-%dT%H:%M:%S.000Z") for key in "abc"]
-        for query in ({}, {"list-type": "2"}, {"versions": ""}):
+        for query in ({}, {"list-type": "2"}):
             self.assertEqual(texts(owner.request("GET", self.bucket, None, query), "LastModified"), of_head)
             exact = texts(owner.request("GET", self.bucket, None, query, {"x-catena-time-precision": "ms"}), "LastModified")
             self.assertNotEqual(exact, of_head)
             self.assertEqual([time[:19] for time in exact], [time[:19] for time in of_head])
+
+    def test_versions_and_delete_markers_are_listed_with_milliseconds(self):
+        self.configure("versioning", "<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>")
+        for _ in range(3):
+            self.put("a")
+            self.ok(owner.request("DELETE", self.bucket, "a"))
+        times = texts(owner.request("GET", self.bucket, None, {"versions": ""}), "LastModified")
+        for of_one_kind in times[0::2], times[1::2]:
+            self.assertEqual(len(of_one_kind), 3)
+            self.assertNotEqual({time[19:] for time in of_one_kind}, {".000Z"})
 
     def test_error_about_any_key_is_well_formed(self):
         self.refused(owner.request("GET", self.bucket, "a\x01\uffff\nb"), 404, "NoSuchKey", Key="a\ufffd\ufffd\nb")

@@ -49,11 +49,7 @@ try_rclone() {
     echo second >file && rc copyto file :s3:rclone/file
     old=$(rc --s3-versions lsf :s3:rclone | grep file-v)
     [ "$(rc --s3-versions cat ":s3:rclone/$old")" = one ]
-    [ "$(rc --header "x-catena-time-precision: ms" --s3-version-at "$between" cat :s3:rclone/file)" = one ]
-    between=$(date -u +%FT%T.%NZ)
-    while [ "$(date -u +%FT%T)" = "${between%.*}" ]; do sleep 0.1; done # without that header, listings have whole seconds
-    echo "the third" >file && rc copyto file :s3:rclone/file
-    [ "$(rc --s3-version-at "$between" cat :s3:rclone/file)" = second ]
+    [ "$(rc --s3-version-at "$between" cat :s3:rclone/file)" = one ]
     rc backend cleanup-hidden :s3:rclone
     [ "$(rc --s3-versions lsf :s3:rclone)" = file ]
     rc purge :s3:rclone

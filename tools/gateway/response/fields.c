@@ -19,7 +19,8 @@ void s3_append_time(const struct s3 *s3, struct text *out, const char *element, 
 {
     char time[GW_TIME_SIZE];
     const char *precision = gw_header(s3->request, "x-catena-time-precision");
-    bool is_exact = precision != NULL && strcmp(precision, "ms") == 0;
+    bool is_exact = s3->route.operation == GW_OPERATION_LIST_VERSIONS ||
+                    (precision != NULL && strcmp(precision, "ms") == 0);
     gw_xml_element(out, element, gw_iso_time_format(is_exact ? ms : ms - ms % 1000, time));
 }
 

@@ -14,7 +14,8 @@ void s3_add_checksum(struct s3 *s3, const struct gw_meta *meta);
 /* The same as elements of XML. */
 void s3_append_checksum(struct text *out, const struct gw_meta *meta);
 void s3_append_etag(struct text *out, const char *etag);
-/* In whole seconds, like Last-Modified: tools compare the two. Catena's own can ask for more. */
+/* In whole seconds, like Last-Modified: tools compare the two. Listings of versions have
+ * milliseconds, because tools order and name versions by them. So does a request that asks. */
 void s3_append_time(const struct s3 *s3, struct text *out, const char *element, uint64_t ms);
 void s3_add_u64(struct s3 *s3, const char *name, uint64_t value);
 /* x-amz-abort-date and -rule-id, if a lifecycle rule will end an upload of the request's object. */
