@@ -58,13 +58,14 @@ struct section {
     struct slice values[FIELDS];
 };
 
-static void take_line(struct slice line, struct section *section)
+/* True: the value is empty, so other settings can be nested in it. */
+static bool take_line(struct slice line, struct section *section)
 {
     size_t name_length = 0;
     while (name_length < line.length && strchr("=:", line.data[name_length]) == NULL)
         name_length++;
     if (name_length == line.length)
-        return;
+        return false;
     struct slice name = typed_trim(slice_of(line.data, name_length));
     struct slice value =
         typed_trim(slice_of(line.data + name_length + 1, line.length - name_length - 1));
@@ -73,6 +74,7 @@ static void take_line(struct slice line, struct section *section)
     for (size_t i = 0; i < sizeof names / sizeof names[0]; i++)
         if (is_word(name, names[i].name))
             section->values[names[i].field] = value.length > 0 ? value : slice_of(line.data, 0);
+    return value.length == 0;
 }
 
 /* A config file says [profile NAME] or [profile "NAME"]; only `default` needs no such word. */
@@ -94,7 +96,8 @@ static bool names_profile(struct slice title, const char *profile, bool is_confi
 static struct section find_profile(struct slice content, const char *profile, bool is_config)
 {
     struct section own = {0};
-    struct section shared = {0};    /* [DEFAULT], for each section that exists */
+    struct section shared = {0}; /* [DEFAULT], for each section that exists */
+    struct section other = {0};
     struct section *current = &own; /* without profiles it is all one */
     bool exists = false;
     size_t setting_indent = SIZE_MAX;
@@ -107,18 +110,15 @@ static struct section find_profile(struct slice content, const char *profile, bo
         size_t indent = (size_t)(line.data - whole.data);
         if (indent > setting_indent)
             continue;
-        setting_indent = line.data[0] == '[' ? SIZE_MAX : indent;
-        if (line.data[0] != '[') {
-            if (current != NULL)
-                take_line(line, current);
+        setting_indent = line.data[0] != '[' && take_line(line, current) ? indent : SIZE_MAX;
+        if (line.data[0] != '[')
             continue;
-        }
         const uint8_t *end = memrchr(line.data, ']', line.length);
         struct slice title =
             typed_trim(slice_of(line.data + 1, end == NULL ? 0 : (size_t)(end - line.data) - 1));
         current = slice_equal(title, slice_of_text("DEFAULT")) ? &shared
                   : names_profile(title, profile, is_config)   ? &own
-                                                               : NULL;
+                                                               : &other;
         if (current == &own && exists && is_config) /* [default] and [profile default] */
             own = (struct section){0};
         exists |= current == &own;
@@ -134,7 +134,7 @@ const char *credentials_parse(struct slice content, const char *profile, bool is
 {
     const struct section section = find_profile(content, profile, is_config);
     const struct slice *values = section.values;
-    enum field token = values[SECURITY_TOKEN].data != NULL ? SECURITY_TOKEN : SESSION_TOKEN;
+    enum field token = values[SESSION_TOKEN].data != NULL ? SESSION_TOKEN : SECURITY_TOKEN;
     if (!take(values[ACCESS_KEY], credentials->access_key) ||
         !take(values[SECRET], credentials->secret))
         return too_long;
@@ -176,12 +176,6 @@ static const char *either_variable(const char *first, const char *second)
     return variable(first)[0] != '\0' ? variable(first) : variable(second);
 }
 
-/* "": none is named. */
-static const char *named_profile(const char *given)
-{
-    return given != NULL ? given : either_variable("AWS_DEFAULT_PROFILE", "AWS_PROFILE");
-}
-
 static const char *or_default(const char *profile)
 {
     return profile[0] != '\0' ? profile : "default";
@@ -196,22 +190,30 @@ static void append_aws_path(struct text *path, bool is_config)
     text_append(path, "%s%s", is_at_home ? variable("HOME") : "", given + (is_at_home ? 1 : 0));
 }
 
-/* Whether one of the two files has the field for the profile. ret_region may be NULL. */
-static bool has_field(const char *profile, bool is_config, enum field field, char *ret_region)
+/* Whether the file has the field for the profile. ret_region may be NULL. */
+static bool file_has_field(const char *path, const char *profile, bool is_config, enum field field,
+                           char *ret_region)
 {
-    struct text path = {0};
     struct text ignored = {0};
     struct slice value = {0};
-    append_aws_path(&path, is_config);
-    struct buf *file = typed_file_read(text_cstr(&path), TYPED_FILE_ANY, &ignored);
+    struct buf *file = typed_file_read(path, TYPED_FILE_ANY, &ignored);
     if (file != NULL)
         value = find_profile(buf_slice(file), profile, is_config).values[field];
     if (value.data != NULL && ret_region != NULL)
         (void)take_up_to(value, REGION_BYTES_MAX, ret_region);
     buf_unref(file);
     text_release(&ignored);
-    text_release(&path);
     return value.data != NULL;
+}
+
+/* The same for one of the two files in ~/.aws. */
+static bool has_field(const char *profile, bool is_config, enum field field, char *ret_region)
+{
+    struct text path = {0};
+    append_aws_path(&path, is_config);
+    bool has = file_has_field(text_cstr(&path), profile, is_config, field, ret_region);
+    text_release(&path);
+    return has;
 }
 
 static enum credentials_result read_environment(struct credentials *credentials, struct text *error)
@@ -219,7 +221,7 @@ static enum credentials_result read_environment(struct credentials *credentials,
     if (!take(slice_of_text(variable("AWS_ACCESS_KEY_ID")), credentials->access_key) ||
         !take(slice_of_text(variable("AWS_SECRET_ACCESS_KEY")), credentials->secret))
         text_append(error, "AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY: %s", too_long);
-    else if (!take_up_to(slice_of_text(either_variable("AWS_SECURITY_TOKEN", "AWS_SESSION_TOKEN")),
+    else if (!take_up_to(slice_of_text(either_variable("AWS_SESSION_TOKEN", "AWS_SECURITY_TOKEN")),
                          SESSION_TOKEN_BYTES_MAX, credentials->session_token))
         text_append(error, "AWS_SESSION_TOKEN: %s", bad_token);
     else
@@ -227,24 +229,68 @@ static enum credentials_result read_environment(struct credentials *credentials,
     return CREDENTIALS_WRONG;
 }
 
+/* Where the key and the region come from. */
+struct choice {
+    const char *profile; /* "": none */
+    bool is_environment;
+    bool is_config; /* the key is in ~/.aws/config */
+    /* Only botocore's rules lead to the key. Then they also apply to the region, which may be in
+     * ~/.aws/credentials. */
+    bool is_fallback;
+};
+
+static struct choice choose(struct credentials_source source)
+{
+    const char *named = source.profile != NULL ? source.profile : variable("AWS_PROFILE");
+    const char *implied = source.profile != NULL ? "" : variable("AWS_DEFAULT_PROFILE");
+    struct choice choice = {.profile = named};
+    if (source.file != NULL) {
+        choice.is_fallback = named[0] == '\0' && implied[0] != '\0' &&
+                             !file_has_field(source.file, "default", false, SECRET, NULL);
+        choice.profile = choice.is_fallback ? implied : named;
+        return choice;
+    }
+    /* Half a key in the environment is a mistake, which the default profile must not hide. */
+    bool has_id = source.access_key != NULL || variable("AWS_ACCESS_KEY_ID")[0] != '\0';
+    choice.is_environment =
+        source.profile == NULL && (variable("AWS_SECRET_ACCESS_KEY")[0] != '\0' ||
+                                   (has_id && named[0] == '\0' && implied[0] == '\0'));
+    if (choice.is_environment)
+        return choice;
+    choice.profile = named[0] != '\0' ? named : implied;
+    const char *profile = or_default(choice.profile);
+    choice.is_config = !has_field(profile, false, ACCESS_KEY, NULL) &&
+                       !has_field(profile, false, SECRET, NULL) &&
+                       has_field(profile, true, ACCESS_KEY, NULL);
+    choice.is_fallback = choice.is_config || (named[0] == '\0' && source.profile == NULL);
+    return choice;
+}
+
 /* A key comes from one file as a whole. */
-static enum credentials_result read_profile(const char *named, struct credentials *credentials,
+static enum credentials_result read_profile(struct choice choice, struct credentials *credentials,
                                             struct text *error)
 {
-    const char *profile = or_default(named);
-    bool is_config =
-        !has_field(profile, false, ACCESS_KEY, NULL) && has_field(profile, true, ACCESS_KEY, NULL);
-    if (named[0] == '\0' && !has_field(profile, is_config, ACCESS_KEY, NULL))
+    const char *profile = or_default(choice.profile);
+    bool has_key = has_field(profile, choice.is_config, ACCESS_KEY, NULL);
+    if (choice.profile[0] == '\0' && !has_key)
         return CREDENTIALS_FOUND; /* and empty */
     struct text path = {0};
-    append_aws_path(&path, is_config);
+    append_aws_path(&path, choice.is_config);
     enum credentials_result result =
-        read_file(text_cstr(&path), profile, is_config, credentials, error);
-    if (result == CREDENTIALS_WRONG && !has_field(profile, is_config, ACCESS_KEY, NULL))
+        read_file(text_cstr(&path), profile, choice.is_config, credentials, error);
+    if (result == CREDENTIALS_WRONG && !has_key)
         text_append(error, ". The config file has no key for it either: check the profile's name. "
                            "Roles, SSO and credential_process are not supported");
     text_release(&path);
     return result;
+}
+
+static void read_region(struct choice choice, char *ret_region)
+{
+    const char *profile = choice.is_fallback ? or_default(choice.profile) : choice.profile;
+    if (profile[0] != '\0' &&
+        !(choice.is_fallback && has_field(profile, false, REGION, ret_region)))
+        (void)has_field(profile, true, REGION, ret_region);
 }
 
 enum credentials_result credentials_load(struct credentials_source source,
@@ -252,18 +298,15 @@ enum credentials_result credentials_load(struct credentials_source source,
 {
     enum credentials_result result;
     const char *access_key = source.access_key;
-    const char *profile = named_profile(source.profile);
-    /* Half a key in the environment is a mistake, which the default profile must not hide. */
-    bool is_in_environment =
-        variable("AWS_SECRET_ACCESS_KEY")[0] != '\0' ||
-        (profile[0] == '\0' && (access_key != NULL || variable("AWS_ACCESS_KEY_ID")[0] != '\0'));
+    const struct choice choice = choose(source);
     *ret_credentials = (struct credentials){.source = source};
+    read_region(choice, ret_credentials->region);
     if (source.file != NULL)
-        result = read_file(source.file, or_default(profile), false, ret_credentials, error);
-    else if (source.profile == NULL && is_in_environment)
+        result = read_file(source.file, or_default(choice.profile), false, ret_credentials, error);
+    else if (choice.is_environment)
         result = read_environment(ret_credentials, error);
     else
-        result = read_profile(profile, ret_credentials, error);
+        result = read_profile(choice, ret_credentials, error);
     if (result != CREDENTIALS_FOUND)
         return result;
     if (access_key != NULL && !take(slice_of_text(access_key), ret_credentials->access_key))
@@ -274,15 +317,6 @@ enum credentials_result credentials_load(struct credentials_source source,
     else
         return CREDENTIALS_FOUND;
     return CREDENTIALS_WRONG;
-}
-
-bool credentials_profile_region(const char *profile, char ret_region[REGION_BYTES_MAX + 1])
-{
-    profile = or_default(named_profile(profile));
-    ret_region[0] = '\0';
-    if (!has_field(profile, false, REGION, ret_region))
-        (void)has_field(profile, true, REGION, ret_region);
-    return ret_region[0] != '\0';
 }
 
 void credentials_release(struct credentials *credentials)

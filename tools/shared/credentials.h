@@ -22,6 +22,7 @@ struct credentials {
     char access_key[CREDENTIAL_BYTES_MAX + 1];
     char secret[CREDENTIAL_BYTES_MAX + 1];
     char session_token[SESSION_TOKEN_BYTES_MAX + 1]; /* "": the key is permanent */
+    char region[REGION_BYTES_MAX + 1];               /* of the profile; "": none */
     struct credentials_source source;
 };
 
@@ -35,13 +36,12 @@ enum credentials_result {
     CREDENTIALS_UNREADABLE, /* the file */
 };
 /* Uses the first of these that is given: the file, the profile, AWS_ACCESS_KEY_ID with
- * AWS_SECRET_ACCESS_KEY and AWS_SESSION_TOKEN, AWS_PROFILE, the profile `default`. Without a file,
- * profiles are looked up as by botocore: in ~/.aws/credentials, then in ~/.aws/config. It never
- * uses the network or runs a program. `error`: a sentence. Release in every case. */
+ * AWS_SECRET_ACCESS_KEY and AWS_SESSION_TOKEN, AWS_PROFILE, AWS_DEFAULT_PROFILE, the profile
+ * `default`. Without a file, a profile's key is in ~/.aws/credentials, or else in ~/.aws/config.
+ * docs/guides/import.md says whose region applies. It never uses the network or runs a program.
+ * `error`: a sentence. Release in every case. */
 enum credentials_result credentials_load(struct credentials_source source,
                                          struct credentials *ret_credentials, struct text *error);
-/* The region of a profile (NULL: AWS_PROFILE) from the same two files. False: it has none. */
-bool credentials_profile_region(const char *profile, char ret_region[REGION_BYTES_MAX + 1]);
 /* Overwrites. */
 void credentials_release(struct credentials *credentials);
 

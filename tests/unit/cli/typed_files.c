@@ -111,9 +111,13 @@ static void read_credentials(const char *path, struct text *out)
 
 static void read_region(const char *path, struct text *out)
 {
-    char region[REGION_BYTES_MAX + 1];
+    struct credentials credentials;
+    struct text no_key = {0};
     (void)setenv("AWS_CONFIG_FILE", path, 1);
-    text_append(out, "%s", credentials_profile_region("work", region) ? region : "none");
+    (void)credentials_load((struct credentials_source){.file = path, .profile = "work"},
+                           &credentials, &no_key);
+    text_append(out, "%s", credentials.region[0] != '\0' ? credentials.region : "none");
+    text_release(&no_key);
 }
 
 static void read_targets(const char *path, struct text *out)

@@ -79,8 +79,7 @@ static void run(struct cli *cli)
     find_name(cli, &name);
     find_expires(cli, &address.expires_s);
     s3_options_endpoint(cli, &endpoint);
-    s3_options_region(cli, &address.region);
-    cli_check(cli, s3_options_credentials(cli, &credentials));
+    cli_check(cli, s3_options_signer(cli, &credentials, &address.region));
     if (gmtime_r(&now, &parts) == NULL ||
         strftime(timestamp, sizeof timestamp, "%Y%m%dT%H%M%SZ", &parts) != 16)
         cli_fatal(cli, CLI_FAILED, "this machine's clock has no date that can be signed");

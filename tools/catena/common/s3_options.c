@@ -27,31 +27,28 @@ void s3_options_endpoint(const struct cli *cli, struct endpoint *ret_endpoint)
         cli_usage(cli, "the gateway \"%s\": %s", url, wrong);
 }
 
-void s3_options_region(const struct cli *cli, const char **ret_region)
+enum cli_exit s3_options_signer(const struct cli *cli, struct credentials *ret_credentials,
+                                const char **ret_region)
 {
     static const char *const names[] = {"AWS_REGION", "AWS_DEFAULT_REGION", NULL};
-    static char of_profile[REGION_BYTES_MAX + 1];
-    const char *region = cli_value(cli, "region");
-    if (region == NULL)
-        region = first_of(names);
-    if (region == NULL)
-        region = credentials_profile_region(cli_value(cli, "profile"), of_profile) ? of_profile
-                                                                                   : "us-east-1";
-    *ret_region = region;
-    if (!s3_region_is_valid(slice_of_text(region)))
-        cli_usage(cli, "the region \"%s\": 1 to 64 letters, digits, - and _ are required", region);
-}
-
-enum cli_exit s3_options_credentials(const struct cli *cli, struct credentials *ret_credentials)
-{
     struct text error;
     text_init(&error);
     const struct credentials_source source = {.access_key = cli_value(cli, "access-key"),
                                               .file = cli_value(cli, "credentials"),
                                               .profile = cli_value(cli, "profile")};
     enum credentials_result result = credentials_load(source, ret_credentials, &error);
+    const char *region = cli_value(cli, "region");
+    if (region == NULL)
+        region = first_of(names);
+    if (region == NULL)
+        region = ret_credentials->region[0] != '\0' ? ret_credentials->region : "us-east-1";
+    *ret_region = region;
     enum cli_exit exit = CLI_OK;
-    if (result != CREDENTIALS_FOUND)
+    if (!s3_region_is_valid(slice_of_text(region)))
+        exit =
+            cli_error(cli, CLI_USAGE,
+                      "the region \"%s\": 1 to 64 letters, digits, - and _ are required", region);
+    else if (result != CREDENTIALS_FOUND)
         exit = cli_error(cli, result == CREDENTIALS_UNREADABLE ? CLI_FAILED : CLI_USAGE, "%s",
                          text_cstr(&error));
     text_release(&error);
@@ -66,7 +63,6 @@ enum cli_exit s3_options_target(const struct cli *cli, const char *url, const ch
     const char *ca = cli_value(cli, "ca-bundle");
     if (ca == NULL)
         ca = getenv("AWS_CA_BUNDLE");
-    s3_options_region(cli, &target->region);
     enum cli_exit exit = CLI_OK;
     if (!s3_target_init(target, url, bucket, cli_value(cli, "virtual-host") != NULL,
                         ca != NULL ? ca : "", &why) ||
@@ -77,5 +73,5 @@ enum cli_exit s3_options_target(const struct cli *cli, const char *url, const ch
     target->server.is_patient = true;
     target->retry_ms = target->server.timeout_ms;
     target->is_cancelled = interrupt_seen;
-    return exit == CLI_OK ? s3_options_credentials(cli, &target->credentials) : exit;
+    return exit == CLI_OK ? s3_options_signer(cli, &target->credentials, &target->region) : exit;
 }

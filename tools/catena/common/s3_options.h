@@ -31,9 +31,9 @@
     }
 
 void s3_options_endpoint(const struct cli *cli, struct endpoint *ret_endpoint);
-void s3_options_region(const struct cli *cli, const char **ret_region);
-/* Prints the error. */
-enum cli_exit s3_options_credentials(const struct cli *cli, struct credentials *ret_credentials);
+/* Prints the error. *ret_region may point into *ret_credentials. */
+enum cli_exit s3_options_signer(const struct cli *cli, struct credentials *ret_credentials,
+                                const char **ret_region);
 /* Sets up a zeroed target from the options above, --virtual-host and --timeout. Release it in every
  * case. */
 enum cli_exit s3_options_target(const struct cli *cli, const char *url, const char *bucket,
