@@ -59,6 +59,12 @@ class Quick(TxnCase):
         refused(3, "nothing was written", *self.txn(f"--idempotency-key new set ~/e 1 set {other}/b 1"))
         self.assertEqual(contents(self.bucket), {"a": b"1", "d": b"1"})
 
+    def test_missing_bucket_is_a_refusal_in_json_unless_the_outcome_is_unknown(self):
+        failed = {"index": 0, "operation": "set", "bucket": "missing", "key": "a"}
+        for option in "", "--idempotency-key missing":
+            self.assertEqual(document(*self.txn(f"{option} set missing/a 1"), status=3), {"committed": False, "failed": failed})
+        self.assertEqual(catena("--json", *self.txn("--idempotency-key missing set missing/a 1 set ~/b 1"), status=5), "")
+
     def test_move_that_cannot_delete_leaves_no_copy(self):
         other = new_bucket()
         self.write({"a": b"1"})

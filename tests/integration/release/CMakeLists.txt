@@ -48,8 +48,11 @@ foreach(release 6e059cb 9b34eda1)
   integration_script(released_set_aside_${release} released_set_aside.sh 300 ${long} ${bin} ${release})
   set_tests_properties(released_set_aside_${release} PROPERTIES FIXTURES_REQUIRED released_${release})
 endforeach()
+integration_script(released_failures released_failures.sh 600 long ${bin} 9b34eda1)
+integration_script(released_profiles ../cli/aws_profiles.sh 300 long ${bin} 9b34eda1)
 integration_script(released_tls_local ../tls/tls_local.sh 300 long ${bin} 9b34eda1)
-set_tests_properties(released_tls_local PROPERTIES FIXTURES_REQUIRED released_9b34eda1)
+set_tests_properties(released_failures released_profiles released_tls_local
+                     PROPERTIES FIXTURES_REQUIRED released_9b34eda1)
 set_tests_properties(released_build_${first} PROPERTIES COST 900)
 set_tests_properties(released_build_${last} PROPERTIES COST 800)
 

@@ -2,6 +2,7 @@
 #include <errno.h>
 #include <stdlib.h>
 
+#include "base/bounds.h"
 #include "base/hash.h"
 #include "tools/catena/common/update.h"
 #include "tools/catena/common/versions.h"
@@ -159,7 +160,8 @@ static enum cli_exit report_failure(const struct txn *txn, enum catena_status st
     const char *outcome = "nothing was written";
     if (status == CATENA_OUTCOME_UNKNOWN)
         outcome = "either all or nothing was written";
-    else if (cli_value(txn->cli, "idempotency-key") != NULL && status != CATENA_INVALID)
+    else if (cli_value(txn->cli, "idempotency-key") != NULL && status != CATENA_INVALID &&
+             status != CATENA_NO_BUCKET)
         outcome = "nothing was written now, but an earlier run may have committed";
     return cli_status_error(txn->cli, status, NULL, "%s", outcome);
 }
@@ -201,7 +203,7 @@ static void skip_standard_input(void)
         continue;
 }
 
-/* Before anything is uploaded, or can fail. A repeat is reported as committed. */
+/* A repeat is reported as committed. */
 static enum cli_exit look_for_repeat(const struct txn *txn,
                                      const struct catena_transaction_options *options,
                                      bool *ret_repeat)
@@ -220,6 +222,18 @@ static enum cli_exit look_for_repeat(const struct txn *txn,
     return exit;
 }
 
+/* The commit finds a repeat too, but only after the uploads, and shows it only by a value. */
+static bool asks_before_commit(const struct txn *txn)
+{
+    for (size_t i = 0; i < txn->count; i++) {
+        const struct txn_operation *operation = &txn->operations[i];
+        if (operation->kind == TXN_PUT ||
+            (operation->kind == TXN_SET && strlen(operation->argument) > BOUND_INLINE_BYTES))
+            return true;
+    }
+    return first_value(txn) == txn->count;
+}
+
 void txn_write(const struct txn *txn)
 {
     struct catena_transaction_options options = CATENA_TRANSACTION_OPTIONS_INIT;
@@ -228,7 +242,7 @@ void txn_write(const struct txn *txn)
     bool is_repeat = false;
     if (key != NULL)
         hash_bytes_wide(slice_of_text(key), 0, &options.token_high, &options.token_low);
-    if (key != NULL)
+    if (key != NULL && asks_before_commit(txn))
         cli_check(txn->cli, look_for_repeat(txn, &options, &is_repeat));
     if (is_repeat)
         return;
