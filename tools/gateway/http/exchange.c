@@ -5,6 +5,7 @@
 #include "base/generic/u64.h"
 #include "base/hash.h"
 #include "base/system/clock.h"
+#include "tools/gateway/http/agents.h"
 #include "tools/gateway/http/engine.h"
 #include "tools/gateway/text/dates.h"
 #include "tools/gateway/text/encode.h"
@@ -241,16 +242,22 @@ static uint64_t left_bytes(const struct http_exchange *exchange)
     return exchange->has_body_ended ? 0 : length - exchange->bytes_in;
 }
 
+static struct http_agent agent_of(const struct http_exchange *exchange)
+{
+    return http_agent_of(gw_header(&exchange->head.request, "user-agent"));
+}
+
 /* Socket buffers hold megabytes, so a client may have sent all and wait for its response while the
  * body is still being stored. Each byte that it receives restarts its timer. So one more interim
- * response goes out byte by byte: Go's clients accept only five whole ones. */
+ * response goes out byte by byte: a proxy written in Go accepts only five whole ones. */
 static bool keeps_client_waiting(struct http_exchange *exchange)
 {
     enum { PAUSE_MAX_US = 20000000, IN_SOCKETS_BYTES = 16 << 20 };
     uint64_t pause_us = u64_min(PAUSE_MAX_US, exchange->server->options.idle_seconds * 333333ULL);
     if (!exchange->head.expects_continue || exchange->has_responded ||
         exchange->interim_sent + 1 == strlen(interim) || left_bytes(exchange) > IN_SOCKETS_BYTES ||
-        clock_monotonic_us() < u64_max(exchange->interim_us, exchange->begun_us) + pause_us)
+        clock_monotonic_us() < u64_max(exchange->interim_us, exchange->begun_us) + pause_us ||
+        !agent_of(exchange).wants_interim)
         return true;
     return send_interim_up_to(exchange, exchange->interim_sent + 1);
 }
@@ -438,6 +445,16 @@ static uint32_t retries_of(const struct http_exchange *exchange)
     return attempt >= 1 && attempt <= ATTEMPTS_MAX ? (uint32_t)attempt - 1 : 0;
 }
 
+/* They also give all attempts of a request the same random id. */
+static uint64_t call_of(const struct http_exchange *exchange, uint64_t object)
+{
+    const struct gw_request *request = &exchange->head.request;
+    const char *id = gw_header(request, "amz-sdk-invocation-id");
+    return id == NULL
+               ? 0
+               : hash_bytes(slice_of_text(id), hash_bytes(slice_of_text(request->query), object));
+}
+
 void http_exchange_take(struct http_exchange *exchange)
 {
     struct gw_pool *pool = exchange->server->options.turn_pool;
@@ -445,15 +462,18 @@ void http_exchange_take(struct http_exchange *exchange)
         submit(exchange, run_take);
         return;
     }
+    uint64_t object = hash_bytes(slice_of_text(exchange->head.request.path), 0);
     const struct gw_turn turn = {
         .address = exchange->address,
         .key = exchange->connection->sender,
-        .object = hash_bytes(slice_of_text(exchange->head.request.path), 0),
+        .object = object,
+        .call = call_of(exchange, object),
         .begun_us = exchange->begun_us,
         .taken_bytes = exchange->bytes_in - exchange->in_length,
         .left_bytes = left_bytes(exchange),
         .bytes = (uint32_t)exchange->in_length,
         .retries = retries_of(exchange),
+        .wants_refusal = agent_of(exchange).wants_refusal,
     };
     exchange->job.run = run_turn;
     gw_pool_submit_in_turn(pool, &exchange->job, &turn);

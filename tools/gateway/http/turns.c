@@ -11,8 +11,11 @@ enum {
     SHORT_BYTES = 1 << 20,
     BUFFERED_BYTES = 2 << 20, /* so much of a body may only have filled buffers */
     PLACES_MIN = 2,
-    PLACE_BYTES = 1 << 20, /* in a second */
-    AWAY_US = 25000,       /* after so long without a piece, a place is free */
+    PLACE_BYTES = 1 << 20,    /* in a second */
+    TRICKLE_BYTES = 32 << 10, /* in a second */
+    /* Not earlier: a client with a timeout of 30 s repeats, and what was read of it is wasted. */
+    TRICKLE_AFTER_US = 35 * SECOND_US,
+    AWAY_US = 25000, /* after so long without a piece, a place is free */
     STUCK_US =
         4 * SECOND_US, /* then one more begins: the others may wait for a chain that is down */
 };
@@ -25,6 +28,7 @@ struct upload {
     enum state state;
     uint64_t since_us; /* in that state */
     bool has_place;
+    bool is_superseded;    /* its client has given it up, and sent it again */
     uint64_t placed_bytes; /* taken_bytes when it got the place */
 };
 
@@ -72,8 +76,20 @@ static struct upload *find(const struct gw_turns *turns, const void *whose)
     return NULL;
 }
 
+/* The close of the earlier connection cannot show that: it waits behind the unread body. */
+static void supersede(struct gw_turns *turns, const struct gw_turn *retry)
+{
+    for (size_t i = 0; i < turns->count; i++) {
+        const struct gw_turn *turn = &turns->uploads[i].turn;
+        if (turn->call == retry->call && turn->key == retry->key && turn->retries < retry->retries)
+            turns->uploads[i].is_superseded = true;
+    }
+}
+
 void gw_turns_add(struct gw_turns *turns, const struct gw_turn *turn, void *whose, uint64_t now_us)
 {
+    if (turn->retries > 0 && turn->call != 0 && turn->taken_bytes == 0)
+        supersede(turns, turn);
     struct upload *upload = find(turns, whose);
     if (upload == NULL) {
         turns->uploads =
@@ -84,6 +100,7 @@ void gw_turns_add(struct gw_turns *turns, const struct gw_turn *turn, void *whos
     upload->has_place = upload->has_place && turn->taken_bytes > 0 &&
                         turn->left_bytes > SHORT_BYTES &&
                         turn->taken_bytes < upload->placed_bytes + GW_TURN_BYTES;
+    upload->is_superseded = upload->is_superseded && turn->taken_bytes > 0;
     upload->turn = *turn;
     upload->state = STATE_WAITING;
     upload->since_us = now_us;
@@ -128,18 +145,34 @@ static bool needs_place(const struct upload *upload)
 }
 
 /* A client that stalls for a moment loses its place, so on a busy machine many uploads take a few
- * pieces. If all of them counted as begun, they would share the cluster for minutes. */
+ * pieces, and those that wait take some without a place. If all of them counted as begun, they
+ * would share the cluster for minutes. */
 static bool has_begun(const struct upload *upload)
 {
-    return upload->turn.taken_bytes > (needs_place(upload) ? BUFFERED_BYTES : 0);
+    if (!needs_place(upload))
+        return upload->turn.taken_bytes > 0;
+    return upload->turn.wants_refusal ? upload->turn.taken_bytes > BUFFERED_BYTES
+                                      : upload->turn.taken_bytes >= GW_TURN_BYTES;
 }
 
-static bool is_overdue(const struct upload *upload, uint64_t now_us)
+/* What an upload gets for the time that it has waited. */
+enum due { DUE_NOTHING, DUE_PIECE, DUE_PLACE, DUE_REFUSAL };
+
+static enum due due_of(const struct upload *upload, uint64_t now_us)
 {
+    const struct gw_turn *turn = &upload->turn;
+    uint64_t waited_us = now_us - upload->since_us;
+    if (upload->is_superseded)
+        return DUE_REFUSAL;
     if (has_begun(upload))
-        return now_us >= upload->since_us + GW_TURN_PATIENCE_US / 2;
-    return now_us >= upload->turn.begun_us + GW_TURN_PATIENCE_US &&
-           now_us >= upload->since_us + STUCK_US;
+        return waited_us >= GW_TURN_PATIENCE_US / 2 ? DUE_PLACE : DUE_NOTHING;
+    if (turn->wants_refusal) {
+        bool is_late = now_us >= turn->begun_us + GW_TURN_PATIENCE_US && waited_us >= STUCK_US;
+        return is_late ? DUE_REFUSAL : DUE_NOTHING;
+    }
+    bool is_behind = now_us >= turn->begun_us + TRICKLE_AFTER_US &&
+                     waited_us * TRICKLE_BYTES / SECOND_US >= turn->bytes;
+    return is_behind ? DUE_PIECE : DUE_NOTHING;
 }
 
 static struct rank rank_of(const struct gw_turns *turns, const struct upload *upload,
@@ -152,7 +185,7 @@ static struct rank rank_of(const struct gw_turns *turns, const struct upload *up
     int64_t since_us = turn->taken_bytes >= GW_TURN_BYTES
                            ? (int64_t)upload->since_us
                            : (int64_t)turn->begun_us - (int64_t)turn->retries * GW_TURN_PATIENCE_US;
-    bool is_urgent = is_overdue(upload, now_us) || upload->has_place;
+    bool is_urgent = due_of(upload, now_us) != DUE_NOTHING || upload->has_place;
     return (struct rank){
         .newer = address > key ? address : key,
         .older = address > key ? key : address,
@@ -180,7 +213,7 @@ void *gw_turns_take(struct gw_turns *turns, uint64_t now_us, bool *ret_is_refuse
     for (size_t i = 0; i < turns->count; i++) {
         struct upload *upload = &turns->uploads[i];
         if (upload->state != STATE_WAITING ||
-            (needs_place(upload) && !has_place && !is_overdue(upload, now_us)))
+            (needs_place(upload) && !has_place && due_of(upload, now_us) == DUE_NOTHING))
             continue;
         struct rank rank = rank_of(turns, upload, now_us);
         if (next == NULL || is_before(&rank, &first)) {
@@ -190,12 +223,13 @@ void *gw_turns_take(struct gw_turns *turns, uint64_t now_us, bool *ret_is_refuse
     }
     if (next == NULL)
         return NULL;
-    *ret_is_refused = !has_begun(next) && is_overdue(next, now_us);
+    enum due due = due_of(next, now_us);
+    *ret_is_refused = due == DUE_REFUSAL;
     next->state = STATE_RUNNING;
     next->since_us = now_us;
     if (*ret_is_refused)
         return next->whose;
-    bool takes_place = needs_place(next);
+    bool takes_place = needs_place(next) && due != DUE_PIECE;
     turns->taken++;
     turns->by_address[takes_place][next->turn.address % GROUPS] = turns->taken;
     turns->by_key[takes_place][next->turn.key % GROUPS] = turns->taken;

@@ -9,9 +9,10 @@
  * others have. Of one's own the oldest goes first, but one of an object that has a place goes last:
  * all parts of an object go to one chain, and the links of other chains may be idle.
  *
- * The SDKs give up after 60 s in which they could not send, so an upload is refused if it has not
- * begun after GW_TURN_PATIENCE_US. One that is past its first 2 MiB gets a place after half that
- * time at the latest.
+ * Clients and proxies give up after 30 or 60 s in which they could not send. So an upload that has
+ * begun gets a place again after half of GW_TURN_PATIENCE_US at the latest, and one that has not is
+ * read at 32 KiB/s once it has waited for 35 s. It is refused only when a later attempt of the same
+ * request arrives, or after GW_TURN_PATIENCE_US if its client is known to want that (agents.h).
  *
  * Pure: time comes in as a number. */
 #ifndef CATENA_TOOLS_GATEWAY_HTTP_TURNS_H
@@ -27,11 +28,13 @@ struct gw_turn {
     uint64_t address;     /* a hash */
     uint64_t key;         /* a hash of the access key; 0: none is known */
     uint64_t object;      /* a hash of the path */
+    uint64_t call;        /* a hash that all attempts of one request share; 0: none is known */
     uint64_t begun_us;    /* when the upload came */
     uint64_t taken_bytes; /* of the body, before this piece */
     uint64_t left_bytes;  /* after it */
     uint32_t bytes;       /* of the piece */
     uint32_t retries;     /* earlier attempts of its client: each counts as a full wait */
+    bool wants_refusal;   /* its client would give up soon after GW_TURN_PATIENCE_US, and repeats */
 };
 
 struct gw_turns;

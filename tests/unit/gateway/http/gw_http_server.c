@@ -448,12 +448,17 @@ START_TEST(the_body_is_asked_for_after_the_check)
 }
 END_TEST
 
-START_TEST(a_client_that_waits_for_a_slow_store_gets_bytes_meanwhile)
+START_TEST(only_botocore_gets_bytes_while_it_waits_for_a_slow_store)
 {
     char first[3] = "";
+    int other = dial();
     int fd = dial();
     atomic_store(&bench.is_slow, true);
-    say(fd, PUT("/checked", "Content-Length: 5\r\nExpect: 100-continue"));
+    say(other, PUT("/checked", "Content-Length: 5\r\nExpect: 100-continue\r\n"
+                               "User-Agent: aws-sdk-java/2.59.7 md/io#async md/http#NettyNio"));
+    expect(other, "HTTP/1.1 100 Continue\r\n\r\n", "");
+    say(other, "hello");
+    say(fd, PUT("/checked", "Content-Length: 5\r\nExpect: 100-continue\r\nUser-Agent: Boto3/1.26"));
     expect(fd, "HTTP/1.1 100 Continue\r\n\r\n", "");
     say(fd, "hello");
     ck_assert_int_eq(recv(fd, first, 2, MSG_WAITALL), 2);
@@ -461,7 +466,9 @@ START_TEST(a_client_that_waits_for_a_slow_store_gets_bytes_meanwhile)
     atomic_store(&bench.is_slow, false);
     expect(fd, "TP/1.1 100 Continue\r\n\r\n", "");
     expect(fd, "HTTP/1.1 200 OK", "5 bytes");
+    expect(other, "HTTP/1.1 200 OK", "5 bytes");
     close(fd);
+    close(other);
 }
 END_TEST
 
@@ -694,7 +701,7 @@ int main(void)
         head_gets_the_length_and_no_body,
         a_header_cannot_split_the_answer,
         the_body_is_asked_for_after_the_check,
-        a_client_that_waits_for_a_slow_store_gets_bytes_meanwhile,
+        only_botocore_gets_bytes_while_it_waits_for_a_slow_store,
         a_refusal_instead_of_100_ends_the_connection_without_a_body_too,
         a_refused_short_body_leaves_the_connection_usable,
         a_refused_long_body_is_answered_at_once_and_the_answer_arrives,

@@ -10,10 +10,12 @@ enum { SECOND = 1000000, NOW = 100 * SECOND, UPLOADS = 100, PIECE = 256 << 10, M
 static struct gw_turns *turns;
 static struct gw_turn uploads[UPLOADS];
 static bool is_refused;
+static bool are_patient; /* otherwise all clients want a refusal */
 
 static void add(int number, struct gw_turn turn, uint64_t now_us)
 {
     turn.bytes = PIECE;
+    turn.wants_refusal = !are_patient;
     uploads[number] = turn;
     gw_turns_add(turns, &turn, &uploads[number], now_us);
 }
@@ -175,6 +177,56 @@ START_TEST(uploads_that_are_stuck_hold_up_no_short_one_and_others_only_briefly)
 }
 END_TEST
 
+START_TEST(a_patient_upload_is_not_refused_but_read_slowly_and_keeps_its_rank)
+{
+    uint64_t now_us = NOW;
+    turns = gw_turns_new();
+    are_patient = true;
+    for (int i = 0; i < 4; i++)
+        add_part(i, NOW - 4 + (uint64_t)i);
+    ck_assert(begin(NOW) == 0 && begin(NOW) == 1);
+    for (; now_us <= NOW + 135ULL * SECOND; now_us += SECOND) {
+        gw_turns_end(turns, &uploads[0], NOW - 1, now_us); /* the places make progress */
+        for (int number; (number = take(now_us)) >= 0; add_next_piece(number, now_us))
+            ck_assert(!is_refused && now_us >= NOW + 35ULL * SECOND);
+    }
+    ck_assert_uint_eq(uploads[2].taken_bytes, 13ULL * PIECE);
+    ck_assert_uint_eq(uploads[3].taken_bytes, 13ULL * PIECE);
+    gw_turns_end(turns, &uploads[1], NOW, now_us);
+    ck_assert_int_eq(begin(now_us + SECOND), 2);
+    ck_assert_int_eq(begin(now_us + SECOND), -1);
+    are_patient = false;
+    gw_turns_free(turns);
+}
+END_TEST
+
+START_TEST(a_retry_ends_only_the_earlier_attempts_of_its_own_request)
+{
+    const struct gw_turn first = {.key = 1, .call = 7, .begun_us = NOW, .left_bytes = 8ULL * MIB};
+    struct gw_turn others[] = {first, first, first, first};
+    others[0].key = 2;
+    others[1].call = 8;
+    others[2].retries = 1;
+    others[3].retries = 1; /* this one arrives last */
+    turns = gw_turns_new();
+    add(4, first, NOW);
+    ck_assert_int_eq(begin(NOW), 4);
+    add(5, first, NOW);
+    for (int i = 0; i < 4; i++)
+        add(i, others[i], NOW);
+    add_next_piece(4, NOW);
+    unsigned refused = 0;
+    for (int number; (number = begin(NOW)) >= 0;)
+        refused |= (unsigned)is_refused << number;
+    ck_assert_uint_eq(refused, 1U << 4 | 1U << 5);
+
+    add(5, (struct gw_turn){.begun_us = NOW},
+        NOW); /* a new upload, at the same address in memory */
+    ck_assert(begin(NOW) == 5 && !is_refused);
+    gw_turns_free(turns);
+}
+END_TEST
+
 /* Clients that each send one body after the other and repeat what is refused, to a cluster that
  * stores one piece after the other. */
 struct crowd {
@@ -253,6 +305,20 @@ START_TEST(a_crowd_is_begun_or_refused_in_time)
 }
 END_TEST
 
+START_TEST(a_patient_crowd_is_served_without_a_refusal)
+{
+    struct crowd crowd = {0};
+    turns = gw_turns_new();
+    are_patient = true;
+    run_crowd(&crowd, 50, 100000);
+    are_patient = false;
+    ck_assert_uint_eq(crowd.most_retries, 0);
+    for (int i = 0; i < 50; i++)
+        ck_assert_uint_gt(crowd.ended[i], 0);
+    gw_turns_free(turns);
+}
+END_TEST
+
 START_TEST(a_fast_cluster_serves_all_at_once)
 {
     struct crowd crowd = {0};
@@ -288,5 +354,7 @@ SUITE_MAIN("turns", short_uploads_do_not_cost_their_key_its_turn_for_a_place,
            a_place_waits_for_the_next_piece_but_not_for_a_slow_client,
            uploads_that_are_stuck_hold_up_no_short_one_and_others_only_briefly,
            one_application_on_a_slow_link_gets_every_part_through,
-           a_crowd_is_begun_or_refused_in_time, a_fast_cluster_serves_all_at_once,
-           endless_uploads_give_way_and_are_not_refused)
+           a_patient_upload_is_not_refused_but_read_slowly_and_keeps_its_rank,
+           a_retry_ends_only_the_earlier_attempts_of_its_own_request,
+           a_patient_crowd_is_served_without_a_refusal, a_crowd_is_begun_or_refused_in_time,
+           a_fast_cluster_serves_all_at_once, endless_uploads_give_way_and_are_not_refused)
