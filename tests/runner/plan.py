@@ -176,9 +176,11 @@ PARTS = {
     "hosts-1": host_sweep(36, "the sweep of stop orders", "stop_order_clean", "stop_order_other"),
     "hosts-2": host_sweep(6, "the sweep of disk states at boot, also under the systemd units", "disk_states", "disk_states_units"),
     "overload": Part(25, "full links, disks and CPUs under every kind of load",
-                     [some(None, long_tests("overload", alone), "overload_lasting")], [named("overload_sampled", alone)], ()),
+                     [some(None, long_tests("overload", alone), "overload_(lasting|clients)")], [named("overload_sampled", alone)], ()),
     "overload-lasting": Part(28, "minutes of overload by real applications",
                              [Step("long cells", "release", "-R ^overload_lasting$", alone)], [named("overload_lasting_sampled", alone)], ()),
+    "overload-clients": Part(20, "real S3 clients with their default timeouts, on slow links",
+                             [Step("sweep of clients", "release", "-R ^overload_clients$", alone)], [named("overload_clients_sampled", alone)], ()),
     "faults": integration(21, "full and corrupt disks; the checks of catena-chaos; a short endurance run", FAULTS, [
         some(10, FAULTS, f"{SOAKS}|endurance"),
     ]),

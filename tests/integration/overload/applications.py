@@ -21,15 +21,18 @@ COMMANDS = {
 }
 
 
+def environment(home):
+    return {"HOME": str(home), "PATH": os.defpath, "AWS_REGION": "us-east-1", "AWS_DEFAULT_REGION": "us-east-1", "AWS_EC2_METADATA_DISABLED": "true",
+            "AWS_ACCESS_KEY_ID": ROOT_KEY["CATENA_ROOT_KEY"], "AWS_SECRET_ACCESS_KEY": ROOT_KEY["CATENA_ROOT_SECRET"]}
+
+
 class Upload:
     def __init__(self, application, host, file, key):
         self.application = application
         self.log = file.with_name(f"{key}.log")
-        environment = {"HOME": str(file.parent), "PATH": os.defpath, "AWS_DEFAULT_REGION": "us-east-1", "AWS_EC2_METADATA_DISABLED": "true",
-                       "AWS_ACCESS_KEY_ID": ROOT_KEY["CATENA_ROOT_KEY"], "AWS_SECRET_ACCESS_KEY": ROOT_KEY["CATENA_ROOT_SECRET"]}
         with self.log.open("w") as log:
-            self.process = subprocess.Popen(COMMANDS[application](f"http://{client_address(host)}:8333", file, key), env=environment,
-                                            stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+            self.process = subprocess.Popen(COMMANDS[application](f"http://{client_address(host)}:8333", file, key),
+                                            env=environment(file.parent), stdin=subprocess.DEVNULL, stdout=log, stderr=log)
 
     def is_running(self):
         return self.process.poll() is None

@@ -87,18 +87,7 @@ node() { # the newest there is
     local own=$S3_CLIENTS/npm/node_modules/.bin/node
     if [ -x "$own" ]; then echo "$own"; else command -v node; fi
 }
-# built NAME COMMAND...: builds tests/integration/s3/clients/NAME in $S3_CLIENTS/NAME, once; the other transport waits.
-built() (
-    name=$1 place=$S3_CLIENTS/$1
-    shift
-    flock 9
-    if diff -r "$here/clients/$name" "$place/source" >/dev/null 2>&1 && [ -e "$place/done" ]; then exit 0; fi
-    rm -rf "$place"
-    mkdir -p "$place"
-    cp -r "$here/clients/$name" "$place/source"
-    cp -r "$place/source" "$place/build"
-    cd "$place/build" && "$@" >"$place/log" 2>&1 9>&- && touch "$place/done"
-) 9>"$work/built.lock"
+built() { "$here/clients/prepare.sh" "$S3_CLIENTS" "$1"; }
 clients=(aws-cli-2 aws-cli-1 boto3 boto3-1.26 sdk-js sdk-go sdk-java object-store rclone s3cmd restic s3fs curl browser)
 client() { # NAME TRANSPORT
     case "$1" in
@@ -121,9 +110,9 @@ client() { # NAME TRANSPORT
             run "$@" "$(node)" "$here/clients/sdk_js.mjs"
         else missing "$1" "npm could not install it"; fi
         ;;
-    sdk-go) if has go && built sdk_go go build -o client .; then run "$@" "$S3_CLIENTS/sdk_go/build/client"; else missing "$1" "go cannot build it"; fi ;;
+    sdk-go) if has go && built sdk_go; then run "$@" "$S3_CLIENTS/sdk_go/build/client"; else missing "$1" "go cannot build it"; fi ;;
     sdk-java)
-        if has mvn && built sdk_java mvn -q -B package dependency:copy-dependencies; then
+        if has mvn && built sdk_java; then
             # Names below localhost lead here, as browsers have it; Java asks the resolver.
             echo "127.0.0.1 localhost sdk-java-http.localhost" >"$work/java.hosts"
             keytool -importcert -noprompt -alias test -file "$S3_CA" -keystore "$work/java-$2.trust" -storepass changeit >/dev/null 2>&1
@@ -132,7 +121,7 @@ client() { # NAME TRANSPORT
         else missing "$1" "maven cannot build it"; fi
         ;;
     object-store)
-        if has cargo && built sdk_rust cargo build --quiet; then
+        if has cargo && built sdk_rust; then
             "$bin/catena" mb "object-store-${2,,}" >/dev/null || die "no bucket for $1"
             S3_CLIENT_VERSION=$(grep -A1 '"object_store"' "$S3_CLIENTS/sdk_rust/build/Cargo.lock" | sed -n 's/version = "\(.*\)"/\1/p') \
                 run "$@" "$S3_CLIENTS/sdk_rust/build/target/debug/object-store-client"

@@ -25,6 +25,7 @@ integration_script(overload_sampled ../overload/sweep.py 1200 long ${bin} --gene
                    --delay ${helpers}/overload_delay --sample 6 --seed ${seed})
 integration_script(overload_lasting_sampled ../overload/lasting.py 900 long ${bin} --generator ${helpers}/overload_load
                    --delay ${helpers}/overload_delay --only ^10mbit/aws)
+integration_script(overload_clients_sampled ../overload/client_sweep.py 900 long ${bin} --sample 4 --seed ${seed})
 if(FUSE_FOUND)
   set(disks ${bin} --bad-disk ${helpers}/bad_disk --seed ${seed})
   foreach(placement all only)
