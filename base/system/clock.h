@@ -4,8 +4,8 @@
 
 #include <stdint.h>
 
-/* Microseconds since the host started, suspension included (CLOCK_BOOTTIME): leases and detectors
- * count in it, because a lease also runs out while the host sleeps (protocol rule R30). */
+/* Microseconds since the host started, for leases and detectors (R30): suspension counts, and NTP
+ * cannot change the rate. It is none of the kernel's clocks: compare it only with itself. */
 uint64_t clock_boot_us(void);
 /* Microseconds of CLOCK_MONOTONIC: for measuring durations. */
 uint64_t clock_monotonic_us(void);

@@ -47,6 +47,8 @@ if(NOT CATENA_SANITIZE) # a sanitizer's runtime must be the first library that i
   add_library(few_threads MODULE few_threads.c)
   target_link_libraries(few_threads PRIVATE ${CMAKE_DL_LIBS})
   integration_script(few_threads few_threads.sh 120 long ${bin} $<TARGET_FILE:few_threads>)
+  add_library(slewed_clock MODULE slewed_clock.c)
+  integration_script(node_alone_slewed ${helpers}/node_alone 120 ${bin}/catena-node $<TARGET_FILE:slewed_clock>)
   add_library(no_links MODULE no_links.c)
   integration_script(preserved preserved.sh 300 ${bin} $<TARGET_FILE:no_links>)
   integration_script(preserved_full preserved_full.sh 300 ${bin} $<TARGET_FILE:no_links>)

@@ -1,7 +1,7 @@
 /* One catena-node process with a master that this program plays: registration, lease, map, puts,
  * gets, chunks, kill -9 and restart, without any other part of Catena.
  *
- *   node_alone PATH-OF-CATENA-NODE */
+ *   node_alone PATH-OF-CATENA-NODE [LIBRARY-TO-PRELOAD] */
 #include <errno.h>
 #include <signal.h>
 #include <stdio.h>
@@ -17,6 +17,7 @@
 #include "wire/transport/transport.h"
 
 enum { NODE = 1, CHAINS = 4, BUCKET = 7, SESSION = 9, DEADLINE_US = 20000000, CLIENT_TAG = 5 };
+enum { LEASE_MS = 1000 };
 
 struct world {
     const char *program;
@@ -37,6 +38,7 @@ struct world {
     struct wire_message answer; /* to the request in flight */
     bool is_answered;
     bool refuses_leases;
+    uint64_t granted_us; /* of the last lease */
 };
 
 static struct world world;
@@ -106,7 +108,9 @@ static void on_heartbeat(uint64_t conn, const struct wire_heartbeat *beat)
     reply.u.beat_reply.beat = beat->beat;
     reply.u.beat_reply.incarnation = beat->incarnation;
     reply.u.beat_reply.lease = !world.refuses_leases;
-    reply.u.beat_reply.lease_ms = 1000;
+    reply.u.beat_reply.lease_ms = LEASE_MS;
+    if (!world.refuses_leases)
+        world.granted_us = clock_boot_us();
     reply.u.beat_reply.lease_map_version = world.version;
     (void)transport_send(world.master, conn, &reply);
     if (world.configured != world.incarnation)
@@ -406,9 +410,9 @@ static void run(void)
     check_value(0, "key", "again");
     puts("node_alone: clean stop and restart");
 
-    /* R14: without a lease nothing is read, however healthy the node is. */
+    /* R14: without a lease nothing is read, however healthy the node is. R30: it ends in time. */
     world.refuses_leases = true;
-    uint64_t over_us = clock_boot_us() + 1200000;
+    uint64_t over_us = world.granted_us + LEASE_MS * UINT64_C(1000);
     while (clock_boot_us() < over_us)
         turn();
     struct wire_message message = {.type = WIRE_GET};
@@ -424,10 +428,11 @@ static void run(void)
 
 int main(int argc, char **argv)
 {
-    if (argc != 2) {
-        (void)fprintf(stderr, "usage: node_alone CATENA-NODE\n");
+    if (argc != 2 && argc != 3) {
+        (void)fprintf(stderr, "usage: node_alone CATENA-NODE [LIBRARY-TO-PRELOAD]\n");
         return 2;
     }
+    check(argc == 2 || setenv("LD_PRELOAD", argv[2], 1) == 0, "setenv");
     world.program = argv[1];
     (void)snprintf(world.directory, sizeof world.directory, "/tmp/catena-alone-XXXXXX");
     check(mkdtemp(world.directory) != NULL, "mkdtemp");

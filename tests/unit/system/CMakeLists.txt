@@ -1,4 +1,6 @@
 catena_unit_test(test_allowance LIBS catena_system catena_test_files)
+catena_unit_test(test_clock LIBS catena_system)
+target_link_options(test_clock PRIVATE -Wl,--wrap=clock_gettime)
 catena_unit_test(test_condition LIBS catena_system)
 catena_unit_test(test_directory_lock LIBS catena_system catena_test_files)
 catena_unit_test(test_file LIBS catena_system catena_test_files)

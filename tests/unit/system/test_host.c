@@ -16,7 +16,6 @@ START_TEST(clocks_do_not_go_back)
         ck_assert_uint_ge(next, monotonic_us);
         monotonic_us = next;
     }
-    ck_assert_uint_ge(clock_boot_us(), monotonic_us);
     ck_assert_uint_gt(clock_wall_ms(), UINT64_C(1700000000000));
 }
 END_TEST
