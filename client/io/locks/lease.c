@@ -7,6 +7,7 @@
 
 enum {
     DRIFT_PARTS = 50,      /* one of them is given away */
+    SLEW_PARTS = 8,        /* NTP can slow the engine's clock by less than one of these */
     DUE_PARTS = 4,         /* a lease is renewed when one of them is used */
     LOOK_PARTS = 10,       /* and looked at after each of these, */
     LOOK_US_MAX = 1000000, /* or sooner: timers stand still while the host sleeps */
@@ -45,11 +46,18 @@ static uint64_t left_us(struct lease *lease)
     return lease->is_over ? 0 : end_us - now_us;
 }
 
+/* With the mutex. So long on the engine's clock, the lease lasts for certain. */
+static uint64_t wait_us(struct lease *lease)
+{
+    uint64_t us = left_us(lease);
+    return us - us / SLEW_PARTS;
+}
+
 uint64_t lease_deadline_us(struct lease *lease)
 {
     uint64_t now_us = engine_now_us();
     pthread_mutex_lock(&lease->mutex);
-    uint64_t deadline_us = now_us + left_us(lease);
+    uint64_t deadline_us = now_us + wait_us(lease);
     pthread_mutex_unlock(&lease->mutex);
     return deadline_us;
 }
@@ -67,7 +75,7 @@ bool lease_holds(struct lease *lease)
 static void go_on(struct lease *lease, bool may_renew)
 {
     uint64_t now_us = engine_now_us();
-    uint64_t deadline_us = now_us + left_us(lease);
+    uint64_t deadline_us = now_us + wait_us(lease);
     if (may_renew && lease_is_due(lease)) {
         lease->call.submit = lease->renewal;
     } else {
@@ -94,7 +102,8 @@ static void call_ended(struct call *call, const struct call_end *end)
     else if (err == ERR_OK && call->submit.kind == CL_OP_LOCK && left_us(lease) > 0)
         lease->since_us = lease->asked_us;
     if (!lease->is_stopping && left_us(lease) > 0) {
-        go_on(lease, err == ERR_OK); /* a refusal that came at once would come again at once */
+        /* A refusal that came at once would come again at once. */
+        go_on(lease, err == ERR_OK || engine_now_us() >= call->submit.deadline_us);
         pthread_mutex_unlock(&lease->mutex);
         return;
     }

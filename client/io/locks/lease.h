@@ -3,7 +3,7 @@
  *
  * The head counts from the arrival of a request. The holder counts from before its first copy was
  * sent, and 2 % less in case its clock is slow, so its own count ends first. The clock is
- * CLOCK_BOOTTIME: a lease also runs out while this host sleeps. */
+ * clock_boot_us(): a lease also runs out while this host sleeps. */
 #ifndef CATENA_CLIENT_IO_LEASE_H
 #define CATENA_CLIENT_IO_LEASE_H
 
@@ -39,7 +39,7 @@ void lease_keep(struct lease *lease, const struct cl_submit *renewal, void (*los
                 void *context);
 /* Blocks for a moment; `lost` does not run afterwards. Legal at any time. */
 void lease_stop(struct lease *lease);
-/* When it ends unless it is renewed, as a deadline for a call (engine_now_us). */
+/* A deadline for a call (engine_now_us) that comes before the lease ends. */
 uint64_t lease_deadline_us(struct lease *lease);
 /* Once false, it stays so until lease_begin(). */
 bool lease_holds(struct lease *lease);

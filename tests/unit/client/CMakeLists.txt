@@ -17,6 +17,7 @@ foreach(test test_client_calls test_client_keys test_client_memory test_client_m
 endforeach()
 catena_unit_test(test_direct LIBS catena_client_io catena_test_files)
 catena_unit_test(test_client_attributes LIBS catena_client_io)
+catena_unit_test(test_client_lease LIBS catena_client_io)
 catena_unit_test(test_known LIBS catena_client_io catena_test_files SOURCES ../tls/certificates.c)
 catena_unit_test(test_client_wake LIBS catena_test_fake_cluster)
 target_link_options(test_client_wake PRIVATE -Wl,--wrap=transport_take,--wrap=transport_sleep)
