@@ -8,6 +8,7 @@
 #include "client/core/routing/group_route.h"
 #include "client/core/send/session.h"
 #include "client/core/state/backoff.h"
+#include "placement/placement.h"
 #include "wire/transaction.h"
 
 static void begin_attempt(struct cl_core *core, struct group *group)
@@ -164,6 +165,27 @@ static bool is_token_reused(const struct group *group)
            group->digest != 0 && stored != group->digest && !PLANTED(R86_DIGEST_IGNORED);
 }
 
+/* R192. A twin is another run under the same idempotency key. This attempt prepares in one chain
+ * and waits for the twin in another. The twin wounds it, so the home spends its number. Then the
+ * twin commits, which fails the PREPARE that has waited. The ABORT gets the outcome from before. */
+static bool may_have_missed_twin(const struct group *group)
+{
+    return !id128_is_none(group->token) && group->has_participants && group->is_decided &&
+           group->decision.err == ERR_CANCELLED;
+}
+
+/* Nobody else knows this ABORT's number. Unless the key is found, the attempt's failure stands. */
+static void ask_home(struct cl_core *core, struct group *group)
+{
+    struct member *home = &group->members[group->home];
+    /* A split moves only the steps that exist. */
+    home->chain =
+        pl_chain(home->bucket_id, home->in.key, core->map.chains_founded, core->map.chain_count);
+    group->has_participants = false;
+    group->is_decided = false;
+    group_start_message(core, group, group->home, WIRE_TXN_ABORT);
+}
+
 static void conclude(struct cl_core *core, struct op *op)
 {
     struct group *group = op->group;
@@ -185,6 +207,8 @@ static void conclude(struct cl_core *core, struct op *op)
     } else if (group->failure.err == ERR_NO_BUCKET && ++op->checks <= CL_NO_BUCKET_CHECKS) {
         group_forget_buckets(core, group);
         try_again(core, op);
+    } else if (may_have_missed_twin(group)) {
+        ask_home(core, group);
     } else {
         op_end(core, op, &group->failure, NULL);
     }

@@ -113,7 +113,7 @@ static void build_body(struct op *step)
     const struct group *group = step->group;
     uint32_t indexes[BOUND_TRANSACTION_KEYS];
     uint32_t count = group_share(group, step->in.index, indexes);
-    uint32_t others = is_decision(step) ? group->count - count : 0;
+    uint32_t others = is_decision(step) && group->has_participants ? group->count - count : 0;
     struct txn_body *body =
         mem_alloc(sizeof *body + count * sizeof *body->parts + others * sizeof *body->others);
     body->parts_count = count;

@@ -1,4 +1,5 @@
 /* Transactions that compete, and clients that fail between PREPARE and COMMIT. */
+#include <pthread.h>
 #include <signal.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -7,6 +8,7 @@
 #include "wire/transport/links.h"
 
 enum { ACCOUNTS = 10, WRITERS = 16, IN_FLIGHT = 64, BLOCKED_US_MAX = 2000000 };
+enum { TWIN_KEYS = 7, TWIN_ROUNDS = 100 };
 
 static enum { SEND_DECISIONS, DROP_DECISIONS, DIE_AT_DECISION } _Atomic fault;
 static atomic_uint uploads_aborted;
@@ -233,11 +235,107 @@ static void transact_prevents_write_skew_and_recognizes_a_repetition(struct scen
     CHECK(has_text(scene, "self", NULL));
 }
 
+/* One of two calls that two clients make at the same time, under the same idempotency key. */
+struct twin {
+    struct scene scene;
+    enum catena_status (*call)(struct twin *twin);
+    uint64_t token;
+    char keys[TWIN_KEYS][KEY_SIZE];
+    enum catena_status status;
+};
+
+#define ONCE(twin) OPTIONS(.condition = CATENA_IF_ABSENT, .token_low = (twin)->token)
+
+static enum catena_status twin_put(struct twin *twin)
+{
+    return catena_put(AT(&twin->scene, twin->keys[1]), large_value(),
+                      twin->token % 2 == 0 ? 1 : 70000, ONCE(twin), NULL);
+}
+
+static enum catena_status twin_append(struct twin *twin)
+{
+    return catena_append(AT(&twin->scene, twin->keys[1]), "x", 1, ONCE(twin), NULL, NULL);
+}
+
+static enum catena_status twin_rename(struct twin *twin)
+{
+    const struct catena_key source = {IN(&twin->scene, twin->keys[0])};
+    const struct catena_key target = {IN(&twin->scene, twin->keys[1])};
+    const struct catena_rename_options options = {.struct_size = sizeof options,
+                                                  .target = ONCE(twin)};
+    return catena_rename(twin->scene.client, &source, &target, &options, NULL, NULL);
+}
+
+static enum catena_status twin_commit(struct twin *twin)
+{
+    const struct catena_transaction_options once = {.struct_size = sizeof once,
+                                                    .token_low = twin->token};
+    struct catena_transaction *transaction = begin(&twin->scene);
+    for (unsigned i = 1; i < TWIN_KEYS; i++)
+        OK(catena_transaction_put(transaction, IN(&twin->scene, twin->keys[i]), "x", 1,
+                                  OPTIONS(.condition = CATENA_IF_ABSENT)));
+    enum catena_status status = catena_transaction_commit(transaction, &once);
+    catena_transaction_free(transaction);
+    return status;
+}
+
+/* A rename copies small, large and multipart objects in different ways. */
+static void put_source(struct scene *scene, const char *key, unsigned round)
+{
+    const struct catena_part_choice choice = {.number = 1};
+    struct catena_upload_id upload;
+    struct catena_put_stream *stream;
+    if (round % 3 != 0) {
+        OK(catena_put(AT(scene, key), large_value(), round % 3 == 1 ? 1 : LARGE, NULL, NULL));
+        return;
+    }
+    OK(catena_multipart_create(AT(scene, key), NULL, &upload));
+    OK(catena_multipart_part_open(AT(scene, key), upload, choice.number, NULL, &stream));
+    OK(catena_put_stream_write(stream, large_value(), 70000));
+    OK(catena_put_stream_commit(stream, NULL));
+    OK(catena_multipart_complete(AT(scene, key), upload, &choice, 1, NULL, NULL));
+}
+
+static void *run_twin(void *argument)
+{
+    struct twin *twin = argument;
+    twin->status = twin->call(twin);
+    return NULL;
+}
+
+static void twins_under_one_idempotency_key_both_succeed(struct scene *scene)
+{
+    static enum catena_status (*const calls[])(struct twin *) = {twin_put, twin_append, twin_rename,
+                                                                 twin_commit, twin_commit};
+    const struct catena_options options = {.struct_size = sizeof options,
+                                           .masters = scene->cluster->masters};
+    struct scene other = *scene;
+    (void)large_value(); /* before two threads use it */
+    OK(catena_open(&options, &other.client));
+    for (unsigned round = 1; round <= TWIN_ROUNDS; round++) {
+        struct twin first = {
+            .scene = *scene, .call = calls[round % (sizeof calls / sizeof *calls)], .token = round};
+        for (unsigned i = 0; i < TWIN_KEYS; i++)
+            (void)snprintf(first.keys[i], KEY_SIZE, "%u/%u", round, i);
+        if (first.call == twin_rename)
+            put_source(scene, first.keys[0], round);
+        struct twin second = first;
+        pthread_t thread;
+        second.scene = other;
+        CHECK(pthread_create(&thread, NULL, run_twin, &second) == 0);
+        OK(first.call(&first));
+        CHECK(pthread_join(thread, NULL) == 0);
+        OK(second.status);
+    }
+    catena_close(other.client);
+}
+
 const struct test_case transaction_race_cases[] = {
     CASE(transaction_of_a_killed_client_frees_its_keys_in_two_seconds),
     CASE(transaction_whose_commit_is_lost_cannot_be_committed_again),
     CASE(transactions_in_flight_on_one_condition_have_one_winner),
     CASE_WITH_FAILURES(transactions_of_a_bank_all_finish_and_run_exactly_once),
     CASE(transact_prevents_write_skew_and_recognizes_a_repetition),
+    CASE(twins_under_one_idempotency_key_both_succeed),
     {0},
 };

@@ -258,6 +258,81 @@ START_TEST(a_repetition_succeeds_although_its_condition_fails)
 }
 END_TEST
 
+/* The attempt fails with `err`, at its participant or at its home, and the ABORT gets the outcome
+ * that a participant's question has stored. Returns the question that follows. */
+static struct bench_sent *reach_question(struct bench *b, enum err err, bool is_at_home)
+{
+    submit_pair(b, HOME, OTHER,
+                (struct cl_submit){.token = token, .deadline_us = b->now_us + PAUSE_US});
+    if (is_at_home)
+        answer_refused(b, reach_commit(b), err, NULL);
+    else
+        answer_updated(b, expect_step(b, WIRE_TXN_PREPARE, OTHER), err);
+    struct bench_sent *abort = expect_step(b, WIRE_TXN_ABORT, HOME);
+    answer_updated(b, abort, ERR_CANCELLED);
+    expect_not_done(b, 1);
+    struct bench_sent *question = expect_step(b, WIRE_TXN_ABORT, HOME);
+    ck_assert_uint_gt(txn(question)->seq, txn(abort)->seq);
+    ck_assert(id128_equal(txn(question)->token, token) && txn(question)->others_count == 0);
+    return question;
+}
+
+START_TEST(a_failure_stands_only_after_a_question_under_a_number_of_its_own)
+{
+    static const enum err failures[] = {ERR_CONDITION,   ERR_NO_KEY, ERR_FENCED,  ERR_PROTECTED,
+                                        ERR_UPLOAD_GONE, ERR_QUOTA,  ERR_NO_SPACE};
+    for (size_t i = 0; i < 4 * ARRAY_COUNT(failures); i++) {
+        bool has_twin_committed = (i & 1) != 0;
+        struct bench *b = start();
+        struct bench_sent *question = reach_question(b, failures[i / 4], (i & 2) != 0);
+        answer_updated(b, question, has_twin_committed ? ERR_EXISTS : ERR_CANCELLED);
+        expect_done(b, 1, has_twin_committed ? ERR_OK : failures[i / 4]);
+        expect_nothing_sent(b, WIRE_TXN);
+        bench_free(b);
+    }
+}
+END_TEST
+
+START_TEST(a_failure_is_not_reported_while_its_question_is_unanswered)
+{
+    struct bench *b = start();
+    answer_refused(b, reach_question(b, ERR_CONDITION, false), ERR_SESSION_EXPIRED, NULL);
+    (void)expect_step(b, WIRE_TXN_PREPARE, OTHER);
+    bench_free(b);
+
+    b = start();
+    (void)reach_question(b, ERR_CONDITION, false);
+    bench_advance(b, PAUSE_US);
+    expect_done(b, 1, ERR_TIMEOUT);
+    bench_free(b);
+}
+END_TEST
+
+START_TEST(the_question_follows_the_home_key_through_a_split)
+{
+    struct bench *b = start();
+    submit_pair(b, BENCH_CHAINS, OTHER, (struct cl_submit){.token = token});
+    fail_condition(b, expect_step(b, WIRE_TXN_PREPARE, OTHER), 0);
+    (void)expect_step(b, WIRE_TXN_ABORT, HOME);
+    bench_split(b);
+    answer_updated(b, expect_step(b, WIRE_TXN_ABORT, BENCH_CHAINS), ERR_CANCELLED);
+    answer_updated(b, expect_step(b, WIRE_TXN_ABORT, BENCH_CHAINS), ERR_EXISTS);
+    expect_done(b, 1, ERR_OK);
+    bench_free(b);
+}
+END_TEST
+
+START_TEST(a_condition_that_fails_at_the_home_needs_no_question)
+{
+    struct bench *b = start();
+    submit_pair(b, HOME, OTHER, (struct cl_submit){.token = token});
+    fail_condition(b, reach_commit(b), 0);
+    expect_done(b, 1, ERR_CONDITION);
+    expect_nothing_sent(b, WIRE_TXN);
+    bench_free(b);
+}
+END_TEST
+
 START_TEST(only_a_request_with_the_stored_digest_is_a_repetition)
 {
     const struct {
@@ -499,6 +574,10 @@ int main(void)
         the_abort_settles_a_lost_commit_whose_copy_was_refused,
         a_timeout_aborts_and_is_unknown_only_after_the_commit_was_sent,
         a_repetition_succeeds_although_its_condition_fails,
+        a_failure_stands_only_after_a_question_under_a_number_of_its_own,
+        a_failure_is_not_reported_while_its_question_is_unanswered,
+        the_question_follows_the_home_key_through_a_split,
+        a_condition_that_fails_at_the_home_needs_no_question,
         only_a_request_with_the_stored_digest_is_a_repetition,
         a_clock_that_is_ahead_is_corrected_for_a_while,
         nothing_is_prepared_while_the_head_of_the_home_is_unreachable,
