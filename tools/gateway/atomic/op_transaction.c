@@ -295,10 +295,25 @@ static enum s3_error resolve(struct part *part, enum catena_status *ret_status)
     return part->conditions.if_match == NULL ? S3_OK : error;
 }
 
-/* S3_ConditionalRequestConflict: a version that was compared has been replaced since. */
-static struct outcome attempt(struct transaction *transaction,
-                              const struct catena_transaction_options *options)
+/* The library looks for a repeat only in its commit, and a repeat fails the very ETags that its
+ * first run has changed. Only the look-up tells a reused id from other invalid requests. */
+static struct outcome unless_repeat(struct s3 *s3, struct outcome failure)
 {
+    if (failure.status != CATENA_OK && failure.status != CATENA_INVALID &&
+        failure.status != CATENA_NO_BUCKET)
+        return failure;
+    enum catena_status status = look_for_repeat(s3);
+    if (status == CATENA_INVALID)
+        return (struct outcome){S3_IdempotencyParameterMismatch, CATENA_OK, NULL};
+    if (status != CATENA_OK && status != failure.status)
+        return (struct outcome){s3_error_of_status(status), status, NULL};
+    return failure;
+}
+
+/* S3_ConditionalRequestConflict: a version that was compared has been replaced since. */
+static struct outcome attempt(struct s3 *s3)
+{
+    struct transaction *transaction = transaction_of(s3->compound);
     enum catena_status status = CATENA_OK;
     size_t index = 0;
     for (; index < transaction->compound.count; index++) {
@@ -309,14 +324,17 @@ static struct outcome attempt(struct transaction *transaction,
             error = s3_error_of_status(status);
         }
         if (error != S3_OK)
-            return (struct outcome){error, status, part};
+            return unless_repeat(s3, (struct outcome){error, status, part});
     }
-    status = catena_transaction_commit(transaction->handle, options);
-    if (!catena_transaction_failed_part(transaction->handle, &index))
-        return (struct outcome){s3_error_of_status(status), status, NULL};
-    const struct part *part = &transaction->parts[index];
-    if (status != CATENA_CONDITION_FAILED && status != CATENA_NO_KEY)
-        return (struct outcome){s3_error_of_status(status), status, part};
+    status = catena_transaction_commit(transaction->handle, options_of(s3));
+    const struct part *part = catena_transaction_failed_part(transaction->handle, &index)
+                                  ? &transaction->parts[index]
+                                  : NULL;
+    const struct outcome outcome = {s3_error_of_status(status), status, part};
+    if (status == CATENA_INVALID)
+        return unless_repeat(s3, outcome);
+    if (part == NULL || (status != CATENA_CONDITION_FAILED && status != CATENA_NO_KEY))
+        return outcome;
     if (write_conditions_are_plain(&part->conditions))
         return (struct outcome){write_condition_error(part->options.condition), CATENA_OK, part};
     return (struct outcome){S3_ConditionalRequestConflict, CATENA_OK, part};
@@ -372,25 +390,15 @@ void op_transaction(struct s3 *s3)
         return;
     struct transaction *transaction = transaction_of(s3->compound);
     struct outcome outcome = {.error = S3_ConditionalRequestConflict};
-    s3->outlives_bucket = NULL; /* from here on, each failure is examined below */
+    s3->outlives_bucket = NULL; /* from here on, attempt() examines each failure */
     if (first_put(s3->compound) == s3->compound->count) /* was_repeat() could not tell */
         (void)look_for_repeat(s3);
     for (int i = 0; i < GW_CONDITION_TRIES && outcome.error == S3_ConditionalRequestConflict &&
                     !transaction->is_repeat;
          i++)
-        outcome = attempt(transaction, options_of(s3));
+        outcome = attempt(s3);
     if (outcome.error == S3_OK && was_repeat(transaction))
         transaction->is_repeat = true;
-    /* A repeated request fails the very conditions that its first run has changed. */
-    if (outcome.error != S3_OK &&
-        (outcome.status == CATENA_OK || outcome.status == CATENA_INVALID ||
-         outcome.status == CATENA_NO_BUCKET)) {
-        enum catena_status status = look_for_repeat(s3);
-        if (status == CATENA_INVALID)
-            outcome = (struct outcome){S3_IdempotencyParameterMismatch, CATENA_OK, NULL};
-        else if (status != CATENA_OK && status != outcome.status)
-            outcome = (struct outcome){s3_error_of_status(status), status, NULL};
-    }
     if (outcome.error == S3_OK || transaction->is_repeat)
         respond_committed(s3);
     else
