@@ -61,10 +61,11 @@ static void release_next(struct cl_core *core, const struct op *stage)
 static void tell_commit(struct cl_core *core, struct op *commit, const struct op *stage,
                         enum err err)
 {
-    /* An earlier request with the same token may have filled the quota: the commit finds out. The
-     * chunks behind a refused one fail for the gap. */
-    bool may_be_quota = err == ERR_QUOTA || err == ERR_UPLOAD_GONE || err == ERR_UPLOAD_ORDER;
-    bool goes_on = err == ERR_OK || (may_be_quota && !id128_is_none(commit->in.token));
+    /* An earlier request with the same token may have filled the quota or a disk: the commit finds
+     * out. The chunks behind a refused one fail for the gap. */
+    bool may_lack_room = err == ERR_QUOTA || err == ERR_NO_SPACE || err == ERR_UPLOAD_GONE ||
+                         err == ERR_UPLOAD_ORDER;
+    bool goes_on = err == ERR_OK || (may_lack_room && !id128_is_none(commit->in.token));
     if (commit->verdict != ERR_OK)
         return;
     if (goes_on) { /* its own time begins when the last chunk ends */

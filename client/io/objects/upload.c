@@ -48,9 +48,10 @@ struct upload {
     struct flow_stream flow;
     enum err err;    /* first failure */
     bool is_decided; /* the chunks that are still under way no longer matter */
-    /* The quota has refused a chunk, perhaps because an earlier request with the same token has
-     * filled it. Nothing more is staged, and the PUT finds out. `text` has the refusal. */
-    bool is_refused;
+    /* Unless ERR_OK: a quota or a disk had no room for a chunk, perhaps because of an earlier
+     * request with the same token. Nothing more is staged, and the PUT finds out. `failure` has the
+     * words. */
+    enum err refusal;
     struct failure failure;
     /* asynchronous form, on the engine */
     catena_callback callback;
@@ -142,10 +143,13 @@ static void stage_done(struct call *call, const struct call_end *end)
     struct upload *upload = stage->upload;
     bool is_async = upload->callback != NULL;
     pthread_mutex_lock(&upload->client->mutex);
-    if (end->result->err != ERR_OK && upload->err == ERR_OK && !upload->is_refused &&
+    enum err err = end->result->err;
+    if (err != ERR_OK && upload->err == ERR_OK && upload->refusal == ERR_OK &&
         !upload->is_decided) {
-        upload->is_refused = end->result->err == ERR_QUOTA && !id128_is_none(call->submit.token);
-        upload->err = upload->is_refused ? ERR_OK : end->result->err;
+        if ((err == ERR_QUOTA || err == ERR_NO_SPACE) && !id128_is_none(call->submit.token))
+            upload->refusal = err;
+        else
+            upload->err = err;
         failure_of_result(&upload->failure, end->result);
     }
     flow_stream_moved(&upload->flow, stage->mark, engine_now_us(), stage->length,
@@ -166,7 +170,7 @@ static void stage_done(struct call *call, const struct call_end *end)
 static bool is_refused(struct upload *upload)
 {
     pthread_mutex_lock(&upload->client->mutex);
-    bool answer = upload->is_refused;
+    bool answer = upload->refusal != ERR_OK;
     pthread_mutex_unlock(&upload->client->mutex);
     return answer;
 }
@@ -178,8 +182,8 @@ static enum err cause_of(struct upload *upload, enum err outcome)
         return ERR_OK;
     pthread_mutex_lock(&upload->client->mutex);
     bool lacks_refused =
-        upload->is_refused && (outcome == ERR_UPLOAD_GONE || outcome == ERR_UPLOAD_ORDER);
-    enum err cause = lacks_refused ? ERR_QUOTA : upload->err;
+        upload->refusal != ERR_OK && (outcome == ERR_UPLOAD_GONE || outcome == ERR_UPLOAD_ORDER);
+    enum err cause = lacks_refused ? upload->refusal : upload->err;
     pthread_mutex_unlock(&upload->client->mutex);
     return cause;
 }
@@ -422,8 +426,8 @@ enum catena_status upload_detach(struct upload *upload, struct cl_submit *put)
         status = await(upload, true);
     if (status != CATENA_OK)
         return status;
-    if (upload->is_refused)
-        return fail_as(CATENA_QUOTA, &upload->failure);
+    if (upload->refusal != ERR_OK)
+        return fail_as(status_of_err(upload->refusal), &upload->failure);
     fill_value(upload, put);
     if (put->payload != NULL) /* its buffer has the size of a whole chunk */
         put->payload = buf_copy(buf_slice(put->payload));

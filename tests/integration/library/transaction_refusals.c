@@ -54,8 +54,18 @@ static void below_level_9(void)
     check_unchanged();
 }
 
+static enum catena_status put_once(char key)
+{
+    static char value[3000000];
+    struct catena_op_options options = CATENA_OP_OPTIONS_INIT;
+    options.token_low = 1;
+    return catena_put(client, "repeats", &key, 1, value, sizeof value, &options, NULL);
+}
+
 static void on_every_node(void)
 {
+    for (int i = 0; i < KEYS; i++)
+        OK(put_once((char)('a' + i)));
     OK(change("open", false));
     OK(catena_put(client, "open", KEY("old"), "v", 1, NULL, NULL));
 }
@@ -75,6 +85,15 @@ static void with_a_read_only_archive(void)
 
 static void with_one_full_disk(void)
 {
+    int refused = 0;
+    for (int i = 0; i < KEYS; i++) {
+        OK(put_once((char)('a' + i))); /* a repeat needs no space */
+        enum catena_status status = put_once((char)('A' + i));
+        CHECK(status == CATENA_OK ||
+              (status == CATENA_NO_SPACE && strstr(catena_error_text(), "is full") != NULL));
+        refused += status != CATENA_OK;
+    }
+    CHECK(refused > 0);
     FAILS(CATENA_NO_SPACE, "transaction: put open/", change("open", true));
     check_unchanged();
     OK(read_both());

@@ -30,6 +30,7 @@ for bucket in open archive; do
     "$catena" mb -q "$bucket" || die "mb $bucket"
     head -c 2000000 /dev/urandom | "$catena" put -q - "$bucket/old" || die "put $bucket/old"
 done
+"$catena" mb -q repeats || die "mb repeats"
 
 say "feature level 8"
 "$program" level || complain "feature level 8"

@@ -132,18 +132,20 @@ START_TEST(a_new_connection_gets_all_of_it_in_order)
 }
 END_TEST
 
-START_TEST(a_commit_fails_like_its_chunk_unless_its_token_may_explain_the_quota)
+START_TEST(a_commit_fails_like_its_chunk_unless_its_token_may_explain_the_lack_of_room)
 {
-    for (uint64_t token = 0; token < 2; token++) {
+    for (unsigned i = 0; i < 4; i++) {
+        uint64_t token = i % 2;
+        enum err refusal = i < 2 ? ERR_QUOTA : ERR_NO_SPACE;
         struct bench *b = upload(1, token);
         struct bench_sent *chunk;
         struct bench_sent *put = expect_together(b, 1, &chunk);
-        answer_refused(b, chunk, ERR_QUOTA, NULL);
+        answer_refused(b, chunk, refusal, NULL);
         expect_not_done(b, COMMIT);
         answer_updated(b, put, ERR_UPLOAD_GONE);
         if (token != 0)
             answer_updated(b, expect_sent(b, WIRE_PUT), ERR_OK);
-        (void)expect_done(b, COMMIT, token != 0 ? ERR_OK : ERR_QUOTA);
+        (void)expect_done(b, COMMIT, token != 0 ? ERR_OK : refusal);
         expect_nothing_sent(b, WIRE_PUT);
         bench_free(b);
     }
@@ -184,6 +186,6 @@ SUITE_MAIN("cl_commit", chunks_and_commit_take_one_round_trip,
            a_commit_waits_for_the_turn_of_the_last_chunk,
            a_commit_that_overtook_a_chunk_is_repeated_once_under_a_new_number,
            a_new_head_gets_all_of_it_in_order, a_new_connection_gets_all_of_it_in_order,
-           a_commit_fails_like_its_chunk_unless_its_token_may_explain_the_quota,
+           a_commit_fails_like_its_chunk_unless_its_token_may_explain_the_lack_of_room,
            a_commit_with_a_token_leaves_although_the_quota_has_stopped_all_chunks,
            a_commit_is_in_doubt_only_if_a_copy_may_have_run)
