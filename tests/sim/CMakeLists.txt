@@ -214,6 +214,9 @@ foreach(seed bug IN ZIP_LISTS seeds bugs)
                                                        PASS_REGULAR_EXPRESSION "FAILED: .* lacks its margin elsewhere")
   endif()
 endforeach()
+# R192: two clients send the same transaction. Half of these worlds fail without that rule.
+add_test(NAME sim_twins COMMAND catena-sim --topic transactions --twins --seed 7 --worlds 8)
+set_tests_properties(sim_twins PROPERTIES TIMEOUT 300 LABELS sim)
 # Promise 11: full links cost no replica.
 add_test(NAME sim_overload COMMAND catena-sim --overload --seed 1 --worlds 12)
 set_tests_properties(sim_overload PROPERTIES TIMEOUT 300 LABELS sim COST 500)

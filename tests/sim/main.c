@@ -533,6 +533,7 @@ static int usage(void)
         "     --overload: links are always narrow, there is no other fault, and no replica may go\n"
         "     --versions: a bucket keeps versions in every world\n"
         "     --snapshots: buckets get snapshots in every world\n"
+        "     --twins: two clients send the same transaction in every world with that topic\n"
         "     --coding: buckets are erasure-coded in every world\n"
         "     --large 4+2|8+2|12+4: every world has the hosts and disks for that shape\n"
         "     --donors: removed disks return in every world that drains a node\n"
@@ -634,6 +635,8 @@ int main(int argc, char **argv)
             wanted.versions = true;
         else if (strcmp(argv[i], "--snapshots") == 0)
             wanted.snapshots = true;
+        else if (strcmp(argv[i], "--twins") == 0)
+            wanted.twins = true;
         else if (strcmp(argv[i], "--coding") == 0)
             wanted.coding_width = 1;
         else if (strcmp(argv[i], "--donors") == 0)

@@ -124,6 +124,7 @@ struct sim_options choose_options(const struct sim_options *wanted, uint64_t see
         wanted->topic != NULL || is_regression(seed) ? wanted->topic : topic_of_seed(seed);
     options.short_history = options.topic != NULL && seed % 23 < 10;
     options.snapshots = wanted->snapshots || has_snapshots(seed);
+    options.twins = wanted->twins || (seed + 11) % 83 < 16; /* no pinned world with transactions */
     options.events = wanted->events;
     if (wanted->events == 0 && seed % 29 < 9 && !is_regression(seed) && !wanted->old_copies)
         options.events = COVERAGE_ALL_EVENTS;

@@ -86,6 +86,7 @@ struct sim_options {
 
     const struct topic *topic; /* NULL: none (topic.h) */
     bool snapshots;            /* of the buckets of its workloads */
+    bool twins;                /* R86: two clients send a transaction at the same time */
     bool short_history;        /* R56: nodes keep few changes, and not for long */
 
     uint32_t coding_width; /* the most fragments that a stripe gets; 0: no bucket is coded */

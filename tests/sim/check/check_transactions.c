@@ -266,6 +266,27 @@ void txn_record_listing(struct txn *txn, struct slice bucket, const struct wire_
 
 /* ---- verdicts ---- */
 
+/* R86. A condition held for the commit, so it fails only after the commit, unless the key can
+ * return to the state that was read. Only absence returns. */
+void txn_check_twin(const struct txn *txn, const struct txn_part *parts, uint32_t count,
+                    const struct cl_result *other)
+{
+    if (is_restarted(txn, UINT64_MAX)) {
+        return;
+    }
+    if (other->err == ERR_OK && !other->is_repetition) {
+        world_fail(topic_world(), "%s %u and its twin have both committed", txn->kind, txn->id);
+    }
+    for (uint32_t i = 0; i < count && other->members != NULL; i++) {
+        enum err err = other->members[i].result.err;
+        bool may_hold_again = parts[i].read.writer == 0 && parts[i].key < TXN_FIRST_LASTING;
+        if ((err == ERR_CONDITION || err == ERR_NO_KEY) && !may_hold_again) {
+            world_fail(topic_world(), "%s %u has committed, but its twin got %s for key %u",
+                       txn->kind, txn->id, err_name(err), parts[i].key);
+        }
+    }
+}
+
 void txn_check_versions(uint32_t key, const struct wire_list_item *items, uint32_t count)
 {
     for (uint32_t i = 0; i < count; i++) {

@@ -55,6 +55,9 @@ struct txn_value txn_record_read(struct txn *txn, uint32_t key, const struct cl_
 /* A complete listing. A snapshot's shows one instant; any other, one instant for each key. */
 void txn_record_listing(struct txn *txn, struct slice bucket, const struct wire_list_item *items,
                         uint32_t count, bool is_snapshot);
+/* One of two runs under the same idempotency key has succeeded, and this is the other's result. */
+void txn_check_twin(const struct txn *txn, const struct txn_part *parts, uint32_t count,
+                    const struct cl_result *other);
 /* All versions of the key in the end: each committed put once, and no other. */
 void txn_check_versions(uint32_t key, const struct wire_list_item *items, uint32_t count);
 

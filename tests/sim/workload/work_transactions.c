@@ -1,6 +1,7 @@
 /* Transactions and multi-gets on eight keys of two buckets, one of which is versioned. Tellers move
  * money between accounts, run random transactions, and use the same keys with plain operations. One
- * teller has a client of its own, which crashes or stalls in the middle of its transactions. */
+ * teller has a client of its own, which crashes or stalls in the middle of its transactions. In
+ * some worlds a transaction may have a twin: a second run under the same idempotency key. */
 #include <string.h>
 
 #include "base/buf.h"
@@ -20,8 +21,18 @@ enum {
     BLOCKED_US_MAX = 2000000, /* what a dead client may cost others */
 };
 
+struct twin {
+    struct actor actor;
+    struct teller *teller;
+    struct cl_submit submit;
+    uint32_t runs_open;     /* of the two; 0: the transaction has no twin */
+    struct cl_result first; /* of the run that has ended first */
+    struct cl_member_result first_members[TXN_KEYS];
+};
+
 struct teller {
     struct fetcher fetcher;
+    struct twin *twin;
     struct txn *txn;
     uint32_t count;
     struct txn_part parts[TXN_KEYS];
@@ -113,6 +124,50 @@ static void finish_write(struct teller *teller, const struct cl_result *whole)
     teller->after_write(teller);
 }
 
+/* What a run says about the transaction. The more, the higher. */
+static int weight_of(const struct cl_result *result)
+{
+    if (result->err == ERR_OK) {
+        return result->is_repetition ? 2 : 3;
+    }
+    return result->err == ERR_OUTCOME_UNKNOWN ? 1 : 0;
+}
+
+/* The history gets both runs as one transaction. */
+static void run_ended(struct teller *teller, const struct cl_result *result)
+{
+    struct twin *twin = teller->twin;
+    if (twin->runs_open == 0) {
+        finish_write(teller, result);
+    } else if (--twin->runs_open > 0) {
+        twin->first = *result;
+        if (result->members != NULL) {
+            twin->first.members = memcpy(twin->first_members, result->members,
+                                         teller->count * sizeof *result->members);
+        }
+    } else {
+        bool is_first_better = weight_of(&twin->first) > weight_of(result);
+        const struct cl_result *better = is_first_better ? &twin->first : result;
+        if (better->err == ERR_OK) {
+            txn_check_twin(teller->txn, teller->parts, teller->count,
+                           is_first_better ? result : &twin->first);
+        }
+        finish_write(teller, better);
+    }
+}
+
+static void twin_ended(void *self, const struct cl_effect *effect)
+{
+    const struct twin *twin = self;
+    run_ended(twin->teller, &effect->result);
+}
+
+static void send_twin(void *self)
+{
+    struct twin *twin = self;
+    actor_submit(self, &twin->submit, twin_ended);
+}
+
 static void committed(void *self, const struct cl_effect *effect)
 {
     struct teller *teller = self;
@@ -126,13 +181,13 @@ static void committed(void *self, const struct cl_effect *effect)
         world_fail(topic_world(), "a valid transaction is refused: %s", effect->result.text);
     }
     if (teller->is_repeated && err != ERR_OK) { /* the first attempt may still commit */
-        finish_write(teller, &(struct cl_result){.err = ERR_OUTCOME_UNKNOWN});
+        run_ended(teller, &(struct cl_result){.err = ERR_OUTCOME_UNKNOWN});
     } else if (err == ERR_OUTCOME_UNKNOWN && !id128_is_none(actor->submit.token)) {
         const struct cl_submit again = actor->submit;
         teller->is_repeated = true;
         actor_submit(self, &again, committed);
     } else {
-        finish_write(teller, &effect->result);
+        run_ended(teller, &effect->result);
     }
 }
 
@@ -170,6 +225,11 @@ static void commit(struct teller *teller)
     } else if (writes && !is_staged && !all.is_healed && topic_once_in(2)) {
         submit.token = topic_draw_id();
         submit.checksum = submit.token.high; /* its digest: a repeat must find this very one */
+        if (topic_world()->options.twins) {
+            teller->twin->submit = submit;
+            teller->twin->runs_open = 2;
+            actor_pause(&teller->twin->actor, topic_once_in(4) ? all.commit_us + 1 : 1, send_twin);
+        }
     }
     teller->is_committing = true;
     actor_submit(actor, &submit, committed);
@@ -424,6 +484,8 @@ static void begin(void)
                  bucket_made);
     for (uint32_t i = 0; i < TELLERS; i++) {
         all.tellers[i] = actor_new(sizeof(struct teller));
+        all.tellers[i]->twin = actor_new(sizeof(struct twin));
+        all.tellers[i]->twin->teller = all.tellers[i];
         all.tellers[i]->after_write = rest;
         rest(all.tellers[i]);
     }
