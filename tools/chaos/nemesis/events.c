@@ -50,6 +50,7 @@ static const struct {
     {"txn.skew", COVERAGE_TRANSACTIONS},
     {"txn.append", COVERAGE_TRANSACTIONS},
     {"txn.rename", COVERAGE_TRANSACTIONS},
+    {"txn.twins", COVERAGE_TRANSACTIONS},
     {"snapshot", COVERAGE_SNAPSHOTS},
     {"coding", COVERAGE_CODING},
 };

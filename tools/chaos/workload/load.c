@@ -13,12 +13,13 @@
 enum { TRY_AGAIN_US = 200000, LIST_PAGE = 1000 };
 
 const struct workload *const workloads[] = {
-    &work_registers,  &work_swaps,       &work_races,     &work_large,       &work_lists,
-    &work_versions,   &work_locks,       &work_appends,   &work_retention,   &work_watches,
-    &work_commands,   &work_versions_s3, &work_keys,      &work_quotas,      &work_lifecycle,
-    &work_encryption, &work_mount,       &work_bank,      &work_skew,        &work_list_append,
-    &work_renames,    &work_snapshots,   &work_coding,    &s3_work_register, &s3_work_swap,
-    &s3_work_race,    &s3_work_list,     &s3_work_upload, &s3_work_large,    &s3_work_recreate,
+    &work_registers,   &work_swaps,       &work_races,     &work_large,     &work_lists,
+    &work_versions,    &work_locks,       &work_appends,   &work_retention, &work_watches,
+    &work_commands,    &work_versions_s3, &work_keys,      &work_quotas,    &work_lifecycle,
+    &work_encryption,  &work_mount,       &work_bank,      &work_skew,      &work_list_append,
+    &work_renames,     &work_twins,       &work_snapshots, &work_coding,    &s3_work_register,
+    &s3_work_swap,     &s3_work_race,     &s3_work_list,   &s3_work_upload, &s3_work_large,
+    &s3_work_recreate,
 };
 const size_t workloads_count = ARRAY_COUNT(workloads);
 

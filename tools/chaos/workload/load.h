@@ -109,6 +109,7 @@ extern const struct workload work_bank;
 extern const struct workload work_skew;
 extern const struct workload work_list_append;
 extern const struct workload work_renames;
+extern const struct workload work_twins;
 extern const struct workload work_snapshots;
 extern const struct workload work_coding;
 extern const struct workload s3_work_register;

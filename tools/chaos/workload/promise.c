@@ -34,6 +34,7 @@ static const struct {
     [PROMISE_FILES] = {"files", "what a mount has closed or renamed is there"},
     [PROMISE_SERIALIZABLE] = {"serializable", "transactions are strictly serializable"},
     [PROMISE_RENAMED] = {"renamed", "a renamed object has exactly one key"},
+    [PROMISE_TWINS] = {"twins", "a repeat of a committed transaction succeeds"},
     [PROMISE_SNAPSHOTS] = {"snapshots", "a snapshot stays the same until deleted"},
     [PROMISE_LEFTOVERS] = {"leftovers", "transactions and snapshots leave nothing"},
     [PROMISE_CODED] = {"coded", "objects get coded, and stay readable"},
