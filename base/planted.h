@@ -224,6 +224,7 @@
     X(R85_SESSIONS_MIXED, "R85", "client", "PREPARE and COMMIT use different sessions") \
     X(R85_COMMIT_WITHOUT_PREPARE, "R85", "client", "a COMMIT follows a failed PREPARE") \
     X(R85_RETRIED_IN_DOUBT, "R85", "client", "an unanswered COMMIT counts as failed") \
+    X(R192_TWIN_MISSED, "R192", "client", "the stored outcome of an ABORT counts as a look-up of the idempotency key") \
     X(R86_DIGEST_IGNORED, "R86", "client", "another transaction with the same idempotency key counts as a repeat") \
     X(R172_CLOCK_KEPT, "R172", "client", "a client whose clock is ahead does not take the head's time") \
     X(R86_REPETITION_FAILS, "R86", "client", "a repeated transaction reports a failure") \

@@ -171,7 +171,7 @@ static bool is_token_reused(const struct group *group)
 static bool may_have_missed_twin(const struct group *group)
 {
     return !id128_is_none(group->token) && group->has_participants && group->is_decided &&
-           group->decision.err == ERR_CANCELLED;
+           group->decision.err == ERR_CANCELLED && !PLANTED(R192_TWIN_MISSED);
 }
 
 /* Nobody else knows this ABORT's number. Unless the key is found, the attempt's failure stands. */
