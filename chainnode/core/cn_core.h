@@ -154,7 +154,7 @@ struct cn_link {
 
 struct cn_event {
     enum cn_event_kind kind;
-    uint64_t now_us;  /* CLOCK_BOOTTIME */
+    uint64_t now_us;  /* clock_boot_us() */
     uint64_t wall_ms; /* for mtime only, never for an order */
     uint32_t node;
     uint64_t incarnation;

@@ -91,7 +91,7 @@ struct cm_rejection {
 
 struct cm_event {
     enum cm_event_kind kind;
-    uint64_t now_us;         /* CLOCK_BOOTTIME; read after the message was received */
+    uint64_t now_us;         /* clock_boot_us(); read after the message was received */
     uint64_t lease_until_us; /* raft_lease_until_us() at this moment: leases only below it (R31) */
     struct cm_clocks clocks; /* at this moment */
     uint64_t conn;

@@ -61,7 +61,7 @@ enum server_event_kind {
 
 struct server_event {
     enum server_event_kind kind;
-    uint64_t now_us;  /* CLOCK_BOOTTIME, read after the message was received; never goes back */
+    uint64_t now_us;  /* clock_boot_us(), read after the message was received; never goes back */
     uint64_t wall_ms; /* since 1970, whatever it was set to (R55); 0: not known */
     uint64_t conn;    /* > 0, never reused */
     uint32_t master;
