@@ -9,7 +9,7 @@
 #include <stdbool.h>
 
 struct http_agent {
-    /* It gives up after 60 s without progress, and repeats an upload that gets SlowDown. */
+    /* It gives up after 60 s without progress, and can repeat any upload that gets SlowDown. */
     bool wants_refusal;
     /* It skips a second "100 Continue", each byte of which restarts its read timeout. */
     bool wants_interim;

@@ -448,7 +448,7 @@ START_TEST(the_body_is_asked_for_after_the_check)
 }
 END_TEST
 
-START_TEST(only_botocore_gets_bytes_while_it_waits_for_a_slow_store)
+START_TEST(only_a_known_client_gets_bytes_while_it_waits_for_a_slow_store)
 {
     char first[3] = "";
     int other = dial();
@@ -701,7 +701,7 @@ int main(void)
         head_gets_the_length_and_no_body,
         a_header_cannot_split_the_answer,
         the_body_is_asked_for_after_the_check,
-        only_botocore_gets_bytes_while_it_waits_for_a_slow_store,
+        only_a_known_client_gets_bytes_while_it_waits_for_a_slow_store,
         a_refusal_instead_of_100_ends_the_connection_without_a_body_too,
         a_refused_short_body_leaves_the_connection_usable,
         a_refused_long_body_is_answered_at_once_and_the_answer_arrives,
