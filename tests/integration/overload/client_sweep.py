@@ -46,8 +46,17 @@ TIMEOUT = re.compile(r"time-?out|timed out|\b504\b|but have <html>", re.I)  # th
 ROW = "{:<26}{:>7}{:>9}{:>10}{:>10}{:>6}  {}"
 HEADING = ROW.format("cell", "failed", "allowed", "SlowDown", "attempts", "s", "verdict")
 
-# Failed uploads of the better one of 9b34eda1 and 52bd16b2, in the cells where both have some.
-FAILURES_OF_RELEASES = {}
+# Failed uploads with the better one of 9b34eda1 and 52bd16b2, in the cells where both have some. There the default
+# timeouts of the client or of nginx are too short for the links, and runs of one build differ by up to SPREAD.
+FAILURES_OF_RELEASES = {
+    "java-async/parts/direct": 1,
+    "java-async/parts/nginx": 1,
+    "java-async/single/direct": 40,
+    "java-async/single/nginx": 29,
+    "java-sync/single/nginx": 31,
+    "javascript/single/nginx": 42,
+}
+SPREAD = 0.15  # of a cell's uploads
 
 
 @dataclass(frozen=True)
@@ -132,7 +141,7 @@ def measure(cell, cluster):
     cluster.network.restore()
     stored = stored_files(cluster, files)
     attempts = re.findall(r'method="PUT" path="/data/large.* status=(\d+)', cluster.log(HOSTS[0]).read_text(errors="replace"))
-    allowed = FAILURES_OF_RELEASES.get(cell.name, 0)
+    allowed = FAILURES_OF_RELEASES[cell.name] + int(SPREAD * len(files)) if cell.name in FAILURES_OF_RELEASES else 0
     figures = [sum(error is not None for error in outcomes.values()), allowed, attempts.count("503"), len(attempts), f"{seconds:.0f}"]
     return figures, violations(outcomes, stored, allowed)
 

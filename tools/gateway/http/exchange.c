@@ -252,10 +252,11 @@ static struct http_agent agent_of(const struct http_exchange *exchange)
  * response goes out byte by byte: a proxy written in Go accepts only five whole ones. */
 static bool keeps_client_waiting(struct http_exchange *exchange)
 {
-    enum { PAUSE_MAX_US = 20000000, IN_SOCKETS_BYTES = 16 << 20 };
+    enum { PAUSE_MAX_US = 20000000 };
     uint64_t pause_us = u64_min(PAUSE_MAX_US, exchange->server->options.idle_seconds * 333333ULL);
     if (!exchange->head.expects_continue || exchange->has_responded ||
-        exchange->interim_sent + 1 == strlen(interim) || left_bytes(exchange) > IN_SOCKETS_BYTES ||
+        exchange->interim_sent + 1 == strlen(interim) ||
+        left_bytes(exchange) > GW_IN_SOCKETS_BYTES ||
         clock_monotonic_us() < u64_max(exchange->interim_us, exchange->begun_us) + pause_us ||
         !agent_of(exchange).wants_interim)
         return true;

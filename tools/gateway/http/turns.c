@@ -170,7 +170,8 @@ static enum due due_of(const struct upload *upload, uint64_t now_us)
         bool is_late = now_us >= turn->begun_us + GW_TURN_PATIENCE_US && waited_us >= STUCK_US;
         return is_late ? DUE_REFUSAL : DUE_NOTHING;
     }
-    bool is_behind = now_us >= turn->begun_us + TRICKLE_AFTER_US &&
+    bool is_behind = turn->left_bytes > GW_IN_SOCKETS_BYTES &&
+                     now_us >= turn->begun_us + TRICKLE_AFTER_US &&
                      waited_us * TRICKLE_BYTES / SECOND_US >= turn->bytes;
     return is_behind ? DUE_PIECE : DUE_NOTHING;
 }

@@ -10,9 +10,10 @@
  * all parts of an object go to one chain, and the links of other chains may be idle.
  *
  * Clients and proxies give up after 30 or 60 s in which they could not send. So an upload that has
- * begun gets a place again after half of GW_TURN_PATIENCE_US at the latest, and one that has not is
- * read at 32 KiB/s once it has waited for 35 s. It is refused only when a later attempt of the same
- * request arrives, or after GW_TURN_PATIENCE_US if its client is known to want that (agents.h).
+ * begun gets a place again after half of GW_TURN_PATIENCE_US at the latest. One that has not, and
+ * whose client has more to send, is read at 32 KiB/s once it has waited for 35 s. An upload is
+ * refused only when a later attempt of the same request arrives, or after GW_TURN_PATIENCE_US if
+ * its client is known to want that (agents.h).
  *
  * Pure: time comes in as a number. */
 #ifndef CATENA_TOOLS_GATEWAY_HTTP_TURNS_H
@@ -21,7 +22,11 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-enum { GW_TURN_BYTES = 8 << 20, GW_TURN_PATIENCE_US = 45 * 1000 * 1000 };
+enum {
+    GW_TURN_BYTES = 8 << 20,
+    GW_TURN_PATIENCE_US = 45 * 1000 * 1000,
+    GW_IN_SOCKETS_BYTES = 16 << 20, /* A client may have sent this much that is not read yet. */
+};
 
 /* A piece of an upload's body. */
 struct gw_turn {

@@ -183,7 +183,9 @@ START_TEST(a_patient_upload_is_not_refused_but_read_slowly_and_keeps_its_rank)
     turns = gw_turns_new();
     are_patient = true;
     for (int i = 0; i < 4; i++)
-        add_part(i, NOW - 4 + (uint64_t)i);
+        add(i, (struct gw_turn){.begun_us = NOW - 4 + (uint64_t)i, .left_bytes = 100ULL * MIB},
+            NOW);
+    add_part(4, NOW);
     ck_assert(begin(NOW) == 0 && begin(NOW) == 1);
     for (; now_us <= NOW + 135ULL * SECOND; now_us += SECOND) {
         gw_turns_end(turns, &uploads[0], NOW - 1, now_us); /* the places make progress */
@@ -192,6 +194,7 @@ START_TEST(a_patient_upload_is_not_refused_but_read_slowly_and_keeps_its_rank)
     }
     ck_assert_uint_eq(uploads[2].taken_bytes, 13ULL * PIECE);
     ck_assert_uint_eq(uploads[3].taken_bytes, 13ULL * PIECE);
+    ck_assert_uint_eq(uploads[4].taken_bytes, 0); /* its client may have sent all */
     gw_turns_end(turns, &uploads[1], NOW, now_us);
     ck_assert_int_eq(begin(now_us + SECOND), 2);
     ck_assert_int_eq(begin(now_us + SECOND), -1);
