@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
+#include <unistd.h>
 
 #include "base/daemon/quotes.h"
 #include "base/system/typed_file.h"
@@ -58,7 +59,7 @@ struct section {
     struct slice values[FIELDS];
 };
 
-/* True: the value is empty, so other settings can be nested in it. */
+/* True: other settings can be nested in this one, as in `s3 =`. */
 static bool take_line(struct slice line, struct section *section)
 {
     size_t name_length = 0;
@@ -71,9 +72,12 @@ static bool take_line(struct slice line, struct section *section)
         typed_trim(slice_of(line.data + name_length + 1, line.length - name_length - 1));
     if (line.data[name_length] == '=') /* lines with a colon are printed by catena, verbatim */
         value = quotes_strip(value);
-    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++)
-        if (is_word(name, names[i].name))
+    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
+        if (is_word(name, names[i].name)) {
             section->values[names[i].field] = value.length > 0 ? value : slice_of(line.data, 0);
+            return false;
+        }
+    }
     return value.length == 0;
 }
 
@@ -216,6 +220,16 @@ static bool has_field(const char *profile, bool is_config, enum field field, cha
     return has;
 }
 
+/* It may have the key, so no other key may take its place in silence. */
+static bool are_credentials_unreadable(void)
+{
+    struct text path = {0};
+    append_aws_path(&path, false);
+    bool is_unreadable = access(text_cstr(&path), F_OK) == 0 && access(text_cstr(&path), R_OK) != 0;
+    text_release(&path);
+    return is_unreadable;
+}
+
 static enum credentials_result read_environment(struct credentials *credentials, struct text *error)
 {
     if (!take(slice_of_text(variable("AWS_ACCESS_KEY_ID")), credentials->access_key) ||
@@ -259,9 +273,9 @@ static struct choice choose(struct credentials_source source)
         return choice;
     choice.profile = named[0] != '\0' ? named : implied;
     const char *profile = or_default(choice.profile);
-    choice.is_config = !has_field(profile, false, ACCESS_KEY, NULL) &&
-                       !has_field(profile, false, SECRET, NULL) &&
-                       has_field(profile, true, ACCESS_KEY, NULL);
+    choice.is_config =
+        !are_credentials_unreadable() && !has_field(profile, false, ACCESS_KEY, NULL) &&
+        !has_field(profile, false, SECRET, NULL) && has_field(profile, true, ACCESS_KEY, NULL);
     choice.is_fallback = choice.is_config || (named[0] == '\0' && source.profile == NULL);
     return choice;
 }
@@ -272,7 +286,7 @@ static enum credentials_result read_profile(struct choice choice, struct credent
 {
     const char *profile = or_default(choice.profile);
     bool has_key = has_field(profile, choice.is_config, ACCESS_KEY, NULL);
-    if (choice.profile[0] == '\0' && !has_key)
+    if (choice.profile[0] == '\0' && !has_key && !are_credentials_unreadable())
         return CREDENTIALS_FOUND; /* and empty */
     struct text path = {0};
     append_aws_path(&path, choice.is_config);

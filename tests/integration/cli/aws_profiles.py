@@ -138,6 +138,7 @@ def compare_with_release(catena, generator, home):
         lines = []
         for profile in generator.sample(PROFILES[:2], generator.choice((0, 1, 2, 2))):
             lines.append(f"[profile {profile}]" if "config" in name and profile != "default" else f"[{profile}]")
+            lines += ["aws_session_token ="] * (generator.random() < 0.3)
             for settings in ("aws_access_key_id", "aws_secret_access_key"), ("region",):
                 if generator.random() < 0.7:
                     lines += [f"{generator.choice(('', '  '))}{setting} = of-{Path(name).name}-{profile}" for setting in settings]
@@ -149,10 +150,23 @@ def compare_with_release(catena, generator, home):
     return bool(old[0]), f"before: {old}; today: {new}" if old[0] and old != new else None
 
 
+def unreadable_file_is_reported(catena, home):
+    """Root gives up its right to read every file."""
+    (home / ".aws").mkdir(parents=True)
+    for name, mode in ("credentials", 0), ("config", 0o600):
+        (home / ".aws" / name).write_text(f"[default]\naws_access_key_id = {name}\naws_secret_access_key = secret\n")
+        (home / ".aws" / name).chmod(mode)
+    plain = ["/usr/bin/setpriv", "--bounding-set=-dac_override,-dac_read_search"] * (os.geteuid() == 0)
+    done = subprocess.run([*plain, catena, "presign", "--endpoint", URL.rsplit("/", 2)[0], "bucket/key"], env={"HOME": str(home)},
+                          capture_output=True, text=True, check=False)
+    return done.returncode == 1 and "Permission denied" in done.stderr
+
+
 def main():
     compare = compare_with_release if len(sys.argv) > 2 else compare_with_botocore
     with_key = wrong = 0
     with tempfile.TemporaryDirectory() as work:
+        assert unreadable_file_is_reported(sys.argv[1], Path(work, "unreadable"))
         for seed in range(CASES):
             has_key, fault = compare(sys.argv[1], random.Random(seed), Path(work, str(seed)))
             with_key += has_key
