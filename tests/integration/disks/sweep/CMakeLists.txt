@@ -3,7 +3,7 @@ pkg_check_modules(FUSE IMPORTED_TARGET fuse3>=3.12)
 if(NOT FUSE_FOUND OR CATENA_SANITIZE)
   return()
 endif()
-integration_program(bad_disk bad_disk.c LIBS PkgConfig::FUSE)
+integration_program(bad_disk bad_disk.c LIBS PkgConfig::FUSE m)
 
 set(programs ${bin} --bad-disk ${helpers}/bad_disk)
 integration_script(disk_sweep_sample sweep.py 600 ${programs} --placement only --sample 4)
