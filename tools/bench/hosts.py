@@ -17,19 +17,19 @@ def address(host: int) -> str:
 
 
 def enter_namespaces() -> None:
-    """Runs this program again without a route to anywhere. When it ends, the kernel ends all that it has started."""
+    """Runs this program again without a route to anywhere. When it ends, so do its processes and mounts."""
     if os.getpid() != 1:
         sys.stdout.flush()
         os.execvp("unshare", ["unshare", "--net", "--pid", "--fork", "--kill-child=SIGTERM", "--mount-proc",
                               sys.executable, *sys.argv])
+    if run("ip", "route").strip():
+        raise Failure("this needs a network namespace of its own")
+    run("ip", "link", "set", "lo", "up")
 
 
 class Hosts:
     def __init__(self, group: Group, mbit: int) -> None:
         self.group = group
-        if run("ip", "route").strip():
-            raise Failure("the hosts need a network namespace of their own")
-        run("ip", "link", "set", "lo", "up")
         Path("/proc/sys/net/ipv4/ip_forward").write_text("1")
         for host in NUMBERS:
             self._create(host)
@@ -61,7 +61,7 @@ class Hosts:
 
     def on_with_disk(self, host: int, disk: Path, mount_point: Path) -> list[str]:
         """The same with a disk that only this host sees. A gateway would otherwise read the files of other hosts."""
-        disk.mkdir()
+        disk.mkdir(exist_ok=True)
         mount_point.mkdir(exist_ok=True)
         return [*self.on(host), "unshare", "--mount", "sh", "-c", 'mount --bind "$0" "$1" && shift && exec "$@"',
                 str(disk), str(mount_point)]

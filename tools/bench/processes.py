@@ -55,10 +55,10 @@ def environment(extra: Mapping[str, str] | None = None) -> dict[str, str]:
     return kept | dict(extra or {})
 
 
-def run(*command: object, stdin: str = "") -> str:
+def run(*command: object, stdin: str = "", variables: Mapping[str, str] | None = None) -> str:
     """Returns the command's output."""
     words = [str(word) for word in command]
-    done = subprocess.run(words, input=stdin, capture_output=True, text=True, check=False, env=environment())
+    done = subprocess.run(words, input=stdin, capture_output=True, text=True, check=False, env=environment(variables))
     if done.returncode != 0:
         raise Failure(f"{' '.join(words)}: exit status {done.returncode}: {(done.stderr or done.stdout)[-600:]}")
     return done.stdout

@@ -42,7 +42,7 @@ def minio_variables(endpoint: Endpoint, parity: int) -> dict[str, str]:
 
 
 def start_minio(group: Group, program: str, endpoint: Endpoint, drive_count: int = 4) -> None:
-    drives, parity = ("drive", 0) if drive_count == 1 else (f"drive-{{1...{drive_count}}}", 2)
+    drives, parity = ("drive-1", 0) if drive_count == 1 else (f"drive-{{1...{drive_count}}}", 2)
     group.spawn("minio", program, "server", "--quiet", "--address", endpoint.address,
                 "--console-address", free_address(), group.directory / drives,
                 variables=minio_variables(endpoint, parity))

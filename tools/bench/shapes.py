@@ -2,95 +2,69 @@
 
 directory: one directory, against one drive. disks: three directories, against four drives with 2 data + 2 parity.
 hosts: three hosts in network namespaces with TLS and shaped links, against a distributed MinIO with 2 + 1; needs root.
+With --disk, each directory and drive is on an emulated device of its own; that needs root too.
 The servers take turns, and a ratio is the median of those of the rounds."""
 
 import argparse
 import contextlib
+import functools
 import os
 import shutil
 import sys
-from dataclasses import dataclass
 from pathlib import Path
 
+import background
 import figures
 import hosts
+from devices import FILE_SYSTEMS, MODELS, Emulator
 from figures import between, size
-from processes import Group, Load, evict, run
+from processes import Group, Load
 from s3_servers import PEERS
-from scale_puts import INFLIGHT, LARGE, NAMES, SMALL
+from shapes_loads import STEPS
 from shapes_servers import Server
 
 DISKS = {"directory": (1, 1), "disks": (3, 4), "hosts": (3, 3)}  # of Catena, and of MinIO
-
-
-@dataclass
-class Step:
-    mix: str
-    length: int
-    is_cold: bool = False
-    is_unsigned: bool = False
-    is_single: bool = False
-
-    def __str__(self) -> str:
-        traits = {", cold": self.is_cold, ", unsigned": self.is_unsigned, ", one stream": self.is_single}
-        return f"{self.mix.upper()} {NAMES[self.length]}" + "".join(name for name, has in traits.items() if has)
-
-
-STEPS = [Step("put", LARGE), Step("get", LARGE), Step("get", LARGE, is_cold=True), Step("put", LARGE, is_unsigned=True),
-         Step("put", LARGE, is_single=True), Step("put", SMALL), Step("get", SMALL)]
-
-
-def measure(server: Server, step: Step, number: int, options: argparse.Namespace, table: figures.Table) -> float:
-    """Each round puts new keys, so that no server collects garbage while another is timed. Returns the rate."""
-    keys = max(INFLIGHT[LARGE], options.size // LARGE) if step.length == LARGE else options.small_objects
-    is_once = step.mix == "put" or step.is_cold
-    end: dict[str, object] = {"once": True} if is_once else {"seconds": f"{options.seconds}s"}
-    if step.is_cold:
-        evict(server.group.directory)
-    else:
-        run("sync", "--file-system", server.group.directory)
-    began, crossed = server.group.processor_seconds(), hosts.crossed_bytes()
-    first_key = (3 * number + step.is_unsigned + 2 * step.is_single) * keys
-    result = server.load(mix=step.mix, size=step.length, first_key=first_key, keys=max(keys // 4, 1) if step.is_single else keys,
-                         inflight=1 if step.is_single else INFLIGHT[step.length], s3_unsigned=str(step.is_unsigned).lower(), **end)
-    seconds, crossed = server.group.processor_seconds() - began, hosts.crossed_bytes() - crossed
-    count = result["operations"]
-    if step.length == SMALL:
-        table.note(server.name, f"{step}: per second", result["operations_per_second"])
-        table.note(server.name, f"{step}: CPU time, us", seconds * 1e6 / count)
-    else:
-        table.note(server.name, f"{step}: MB/s", result["megabytes_per_second"])
-        table.note(server.name, f"{step}: CPU time, ns per byte", seconds * 1e9 / (count * LARGE))
-        if server.network:
-            table.note(server.name, f"{step}: bytes between hosts per byte", crossed / (count * LARGE))
-    return float(result["megabytes_per_second"])
+USUAL_LOADS = "put,get,cold-get,put-unsigned,put-single,put-small,get-small"
+DISK_LOADS = "put,cold-get,cold-get-single,put-single,aws-up,aws-down,put-medium,cold-get-medium,put-small,small-beside-large"
 
 
 def run_round(servers: list[Server], number: int, options: argparse.Namespace, table: figures.Table) -> None:
     turn = servers[number % len(servers):] + servers[:number % len(servers)]
-    disk = Load(options.bin, only="disk-write", dir=servers[0].group.directory, file_size=options.size).result()
-    for step in STEPS:
-        rates = {server.name: measure(server, step, number, options, table) for server in turn}
+    if options.disk:
+        disk_rate = MODELS[options.disk].megabytes_per_second * DISKS[options.shape][0]
+    else:
+        disk_rate = Load(options.bin, only="disk-write", dir=servers[0].group.directory,
+                         file_size=options.size).result()["megabytes_per_second"]
+    for load, step in STEPS.items():
+        if load not in options.loads:
+            continue
+        rates = {server.name: step.measure(server, number, options, functools.partial(table.note, server.name))
+                 for server in turn}
         minio = rates.pop("MinIO", None)
         for name, rate in rates.items():
             if minio:
                 table.note(name, f"{step}: against MinIO", rate / minio)
-            if step == STEPS[0]:
-                table.note(name, f"{step}: all replicas against the disk's rate",
-                           rate * DISKS[options.shape][0] / disk["megabytes_per_second"])
+            if load == "put":
+                table.note(name, f"{step}: all replicas against the disk's rate", rate * DISKS[options.shape][0] / disk_rate)
 
 
-def compare(directory: Path, options: argparse.Namespace, table: figures.Table) -> None:
-    program = PEERS["minio"].find(options.peers)
-    builds = {"Catena": options.bin} | ({"Catena, --old": options.old} if options.old else {})
+def compare(directory: Path, builds: dict[str, Path], emulator: Emulator | None, options: argparse.Namespace,
+            table: figures.Table) -> None:
+    program = None if options.no_minio else PEERS["minio"].find(options.peers)
     disks, drives = DISKS[options.shape]
-    figures.require_space(directory, (len(builds) * disks + 2) * (options.rounds * options.size * 2.7 + 5e8))
-    table.describe("MinIO", PEERS["minio"].version(program) if program else
-                   f"left out: minio is not in {options.peers or 'PATH'}")
+    figures.require_space(directory, (len(builds) * disks + 2) * (options.rounds * options.size * (5 if emulator else 2.7) + 5e8))
+    if not options.no_minio:
+        table.describe("MinIO", PEERS["minio"].version(program) if program else
+                       f"left out: minio is not in {options.peers or 'PATH'}")
     with contextlib.ExitStack() as stack:
         network = hosts.Hosts(stack.enter_context(Group(directory)), options.mbit) if options.shape == "hosts" else None
-        servers = [Server(name, stack.enter_context(Group(directory / str(number))), options.bin, network)
+        servers = [Server(name, Group(directory / str(number)), options.bin, network)
                    for number, name in enumerate([*builds, "MinIO"] if program else builds)]
+        for server in servers:
+            if emulator:
+                places = server.directories("disk", disks) if server.name in builds else server.directories("drive", drives)
+                server.devices = [stack.enter_context(emulator.mount(place)) for place in places]
+            stack.enter_context(server.group)
         for server, programs in zip(servers, builds.values(), strict=False):
             server.start_catena(programs, disks)
         if program:
@@ -99,23 +73,49 @@ def compare(directory: Path, options: argparse.Namespace, table: figures.Table) 
             run_round(servers, number, options, table)
 
 
-def main() -> int:
-    parser = argparse.ArgumentParser(prog="tools/bench/compare", description=__doc__)
+def parse(parser: argparse.ArgumentParser) -> argparse.Namespace:
     figures.add_common_options(parser, seconds=2, rounds=5)
     add = parser.add_argument
     add("--shape", choices=DISKS, required=True)
     add("--old", type=figures.programs, help="the programs of another build, which get a column of their own")
     add("--peers", type=lambda text: str(Path(text).resolve()), help="where minio is (PATH)")
+    add("--no-minio", action="store_true", help="measure only Catena")
+    add("--loads", type=figures.names_from([*STEPS, *background.JOBS]), metavar="NAME,...",
+        help=f"from {', '.join(STEPS)}; with --disk and --shape disks also {', '.join(background.JOBS)}")
     add("--size", type=size, default="512MiB", help="total size of the 8 MiB objects of a round (512MiB)")
     add("--small-objects", type=between(100, 10**7), default=2000, help="number of 4 KiB objects of a round (2000)")
     add("--mbit", type=between(10, 10**5), default=1000, help="Mbit/s of each host's link, with hosts (1000)")
+    add("--disk", choices=MODELS, help="emulate such disks, with their images in --dir")
+    add("--file-system", choices=FILE_SYSTEMS, default="ext4", help="of the emulated disks (ext4)")
+    add("--bad-disk", type=lambda text: Path(text).resolve(), default=figures.BUILD / "tests/bad_disk",
+        help="the test program of that name, which emulates them (build/tests/bad_disk)")
     options = parser.parse_args()
-    if options.shape == "hosts":
-        if os.geteuid() != 0 or not all(map(shutil.which, ("ip", "tc", "unshare"))):
-            parser.error("--shape hosts needs root, and the programs ip, tc and unshare")
+    options.loads = set(options.loads or (DISK_LOADS if options.disk else USUAL_LOADS).split(","))
+    if options.loads & set(background.JOBS) and not (options.disk and options.shape == "disks"):
+        parser.error(f"--loads: {', '.join(background.JOBS)} need --disk and --shape disks")
+    if options.loads & {"aws-up", "aws-down"} and not shutil.which("aws"):
+        parser.error("the program aws is missing: install it, or choose --loads without aws-up and aws-down")
+    if options.disk and not os.access(options.bad_disk, os.X_OK):
+        parser.error(f"{options.bad_disk} is missing: cmake --preset release -DCATENA_TESTS=ON && ninja -C build bad_disk")
+    return options
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser(prog="tools/bench/compare", description=__doc__)
+    options = parse(parser)
+    if options.shape == "hosts" or options.disk:
+        needed = ["ip", "unshare", *(["losetup", f"mkfs.{options.file_system}"] if options.disk else ["tc"])]
+        if os.geteuid() != 0 or not all(map(shutil.which, needed)):
+            parser.error(f"{'--disk' if options.disk else '--shape hosts'} needs root, and the programs {', '.join(needed)}")
         hosts.enter_namespaces()
+    builds = {"Catena": options.bin} | ({"Catena, --old": options.old} if options.old else {})
     with figures.Table(parser, options) as table, table.attempt(options.shape) as directory:
-        compare(directory, options, table)
+        emulator = Emulator(options.bad_disk, MODELS[options.disk], options.file_system, directory) if options.disk else None
+        if options.loads & set(STEPS):
+            compare(directory, builds, emulator, options, table)
+        if emulator and options.loads & set(background.JOBS):
+            for name, programs in [*builds.items()] * options.rounds:
+                background.measure(directory / "9", programs, emulator, options, functools.partial(table.note, name))
     return int(table.has_failed)
 
 

@@ -4,7 +4,8 @@ import shutil
 from pathlib import Path
 
 import hosts
-from processes import LOOPBACK, Group, Load, Result, claim_port, free_port, run
+from devices import Device
+from processes import LOOPBACK, Group, Load, claim_port, evict, free_port, run
 from s3_servers import Endpoint, minio_variables, start_minio
 
 CLUSTER_PORTS = 5  # a master, joining, and three nodes
@@ -19,6 +20,9 @@ class Server:
         self.client = client
         self.network = network
         self.endpoint = Endpoint()
+        self.variables = {"AWS_ACCESS_KEY_ID": self.endpoint.key, "AWS_SECRET_ACCESS_KEY": self.endpoint.secret}
+        self.devices: list[Device] = []
+        self.stored: set[object] = set()  # what the loads have put
         self.certificate = group.directory / "certs" / "public.crt"
         self.private_key = self.certificate.with_name("private.key")
         if network:
@@ -27,15 +31,32 @@ class Server:
             run("openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-subj",
                 "/CN=bench", "-addext", f"subjectAltName={names}", "-keyout", self.private_key, "-out", self.certificate)
 
-    def load(self, **options: object) -> Result:
-        variables = {"AWS_ACCESS_KEY_ID": self.endpoint.key, "AWS_SECRET_ACCESS_KEY": self.endpoint.secret}
+    def load(self, **options: object) -> Load:
         target: dict[str, object] = {"s3": self.endpoint.address}
         if self.network:
             target = {"s3": f"https://{hosts.CLIENT_ADDRESS}:{self.endpoint.port}", "s3_ca": self.certificate}
-        return Load(self.client, variables, only="s3-mixed", filled=True, **target, **options).result()
+        return Load(self.client, self.variables, only="s3-mixed", filled=True, **target, **options)
+
+    def aws(self, *words: object) -> None:
+        target: list[object] = [f"http://{self.endpoint.address}"]
+        if self.network:
+            target = [f"https://{hosts.CLIENT_ADDRESS}:{self.endpoint.port}", "--ca-bundle", self.certificate]
+        run("aws", "--endpoint-url", *target, "--region", "us-east-1", "s3", *words, "--only-show-errors",
+            variables=self.variables | {"HOME": str(self.group.directory), "AWS_EC2_METADATA_DISABLED": "true"})
+
+    def settle(self, is_cold: bool) -> None:
+        """Writes out what the last load has left, and for a cold one empties the page cache."""
+        for directory in [device.directory for device in self.devices] or [self.group.directory]:
+            if is_cold:
+                evict(directory)
+            else:
+                run("sync", "--file-system", directory)
 
     def wait_ready(self) -> None:
-        self.group.wait_until("the first PUTs", lambda: self.load(mix="put", size=1, keys=100, once=True))
+        self.group.wait_until("the first PUTs", lambda: self.load(mix="put", size=1, keys=100, once=True).result())
+
+    def directories(self, name: str, count: int) -> list[Path]:
+        return [self.group.directory / f"{name}-{number}" for number in range(1, count + 1)]
 
     def start_catena(self, programs: Path, disks: int) -> None:
         port = free_port()
@@ -44,7 +65,7 @@ class Server:
         variables = {"CATENA_ROOT_KEY": self.endpoint.key, "CATENA_ROOT_SECRET": self.endpoint.secret}
         command = [programs / "catena", "server", "--cluster-port", port, "--admin-listen", "off", "--health-listen",
                    "off", "--allow-same-disk", "--s3-listen", f"{'' if self.network else LOOPBACK}:{self.endpoint.port}"]
-        directories = [self.group.directory / f"disk-{number}" for number in range(1, disks + 1)]
+        directories = self.directories("disk", disks)
         if self.network:
             variables |= {"CATENA_CLUSTER_SECRET": Endpoint().secret,
                           "CATENA_PEERS": ",".join(f"{hosts.address(host)}:{port}" for host in hosts.NUMBERS)}
