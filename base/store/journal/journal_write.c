@@ -17,7 +17,7 @@
 #include "base/system/file.h"
 #include "base/text.h"
 
-enum { PAGE_BYTES = 4096, OVERRUN_BYTES = 8 << 20 };
+enum { PAGE_BYTES = 4096, OVERRUN_BYTES = 8 << 20, ZEROS_BYTES = 256 << 10 };
 
 struct journal {
     char *directory;
@@ -28,8 +28,10 @@ struct journal {
     uint64_t unfit;   /* the files of the segments up to this one are not used again */
     uint64_t sequence;
     uint64_t synced;
-    uint64_t attested; /* what an attribute has last said of `synced` */
-    uint64_t end;      /* behind the last record */
+    uint64_t attested;  /* what an attribute has last said of `synced` */
+    uint64_t end;       /* behind the last record */
+    uint64_t unwritten; /* from here to `reserved`, the file has blocks that were never written */
+    uint64_t reserved;
     uint64_t written_bytes;
     bool is_marked; /* the last record is a mark, or the first of the segment */
     int fd;         /* -1: none yet */
@@ -143,6 +145,20 @@ static int write_record(const struct journal *journal, int fd, struct journal_he
     return 0;
 }
 
+/* The first write to a reserved block changes the file's metadata, so its sync also commits the
+ * file system's journal: one more seek and flush. Writing zeros ahead pays that once for many
+ * records (D225). They read as the blocks did before, and a failure costs only time. */
+static void write_zeros_ahead(struct journal *journal, uint64_t record_bytes)
+{
+    static uint8_t zeros[ZEROS_BYTES];
+    uint64_t from = (journal->end + PAGE_BYTES - 1) / PAGE_BYTES * PAGE_BYTES;
+    if (journal->end <= journal->unwritten || from + ZEROS_BYTES > journal->reserved ||
+        record_bytes > ZEROS_BYTES / 8)
+        return;
+    (void)!pwrite(journal->fd, zeros, sizeof zeros, (off_t)from);
+    journal->unwritten = from + ZEROS_BYTES;
+}
+
 static enum err append(struct journal *journal, enum journal_kind kind, struct slice body,
                        uint64_t *ret_place)
 {
@@ -163,6 +179,7 @@ static enum err append(struct journal *journal, enum journal_kind kind, struct s
     *ret_place = header.offset + JOURNAL_HEADER_BYTES;
     journal->end = *ret_place + body.length;
     journal->written_bytes += JOURNAL_HEADER_BYTES + body.length;
+    write_zeros_ahead(journal, body.length);
     return ERR_OK;
 }
 
@@ -230,15 +247,22 @@ static bool is_reusable(const struct journal *journal, const char *path)
            (uint64_t)status.st_size <= (2 * journal->segment_bytes) + OVERRUN_BYTES;
 }
 
+static uint64_t size_of(int fd)
+{
+    struct stat status;
+    return fd >= 0 && fstat(fd, &status) == 0 ? (uint64_t)status.st_size : 0;
+}
+
 /* Space that is there already makes a sync cheaper; a file that was used before is cheaper still,
  * for its blocks have been written. */
-static int open_spare(const struct journal *journal, const char *path)
+static int open_spare(const struct journal *journal, const char *path, uint64_t *ret_used_bytes)
 {
     struct stat status;
     if (lstat(path, &status) == 0 && !is_reusable(journal, path) && unlink(path) != 0)
         return -1;
     int fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
-    if (fd >= 0 && fstat(fd, &status) == 0 && (uint64_t)status.st_size < journal->segment_bytes)
+    *ret_used_bytes = size_of(fd);
+    if (fd >= 0 && *ret_used_bytes < journal->segment_bytes)
         kv_space_preallocate(journal->directory, fd, journal->segment_bytes);
     return fd;
 }
@@ -327,7 +351,8 @@ static enum err begin_segment(struct journal *journal, int directory, uint64_t o
     char spare[JOURNAL_PATH_BYTES];
     if (journal->oldest == 0)
         journal->oldest = oldest_file(journal);
-    int fd = open_spare(journal, journal_spare_path(journal->directory, spare));
+    uint64_t used_bytes = 0;
+    int fd = open_spare(journal, journal_spare_path(journal->directory, spare), &used_bytes);
     if (fd < 0)
         return begin_failed(journal, errno);
     struct journal_header header = {
@@ -353,6 +378,8 @@ static enum err begin_segment(struct journal *journal, int directory, uint64_t o
     journal->fd = fd;
     if (err != ERR_OK)
         return err;
+    journal->unwritten = used_bytes;
+    journal->reserved = size_of(fd);
     journal->segment = header.segment;
     journal->sequence = journal->synced = header.sequence;
     journal->is_marked = true;

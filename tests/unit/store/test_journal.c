@@ -100,6 +100,33 @@ static off_t fill(void)
     return bytes;
 }
 
+/* Reserved blocks that were never written count as a hole. */
+START_TEST(small_records_of_a_new_file_go_to_blocks_that_were_written_before)
+{
+    enum { LARGE_SEGMENT_BYTES = 2 << 20, MANY = 4000 };
+    uint8_t bytes[BODY_BYTES_MAX];
+    uint64_t place = 0;
+    uint64_t last = 0;
+    struct journal_end end = {0};
+    temp_directory_make(root, sizeof root);
+    struct journal *journal = journal_new(root, LARGE_SEGMENT_BYTES, &end, NULL);
+    ck_assert_int_eq(journal_begin(journal, 0, body_of(1, bytes), &place), ERR_OK);
+    int fd = open(path_of(1), O_RDONLY | O_CLOEXEC);
+    bool is_reserved = lseek(fd, 0, SEEK_END) == LARGE_SEGMENT_BYTES;
+    unsigned at_a_hole = 0;
+    for (uint64_t i = 2; i <= MANY; i++) {
+        append(journal, i, i == MANY);
+        at_a_hole += lseek(fd, 0, SEEK_HOLE) < (off_t)journal_next_place(journal) + BODY_BYTES_MAX;
+    }
+    ck_assert(!is_reserved || at_a_hole < 10); /* without the zeros, once for each page */
+    close(fd);
+    journal_free(journal);
+    ck_assert_int_eq(read_all(&last, &end), ERR_OK);
+    ck_assert_uint_eq(last, MANY);
+    temp_directory_remove(root);
+}
+END_TEST
+
 START_TEST(records_come_back_in_order)
 {
     uint64_t last = 0;
@@ -406,6 +433,7 @@ int main(void)
                    a_bad_sector_under_the_seal_matters_only_in_a_segment_that_is_still_needed);
     tcase_add_test(tcase, a_directory_without_segments_is_no_empty_journal);
     tcase_add_test(tcase, a_page_is_written_whole_before_a_part_of_it_is);
+    tcase_add_test(tcase, small_records_of_a_new_file_go_to_blocks_that_were_written_before);
     suite_add_tcase(suite, tcase);
     SRunner *runner = srunner_create(suite);
     srunner_run_all(runner, CK_NORMAL);
