@@ -4,11 +4,13 @@
 #include <fcntl.h>
 #include <fts.h>
 #include <limits.h>
+#include <linux/magic.h>
 #include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
+#include <sys/vfs.h>
 #include <unistd.h>
 
 #include "base/buf.h"
@@ -334,6 +336,11 @@ bool kv_space_is_oversized(void)
 /* Not posix_fallocate, which writes every block where the file system cannot allocate. */
 void kv_space_preallocate(const char *directory, int fd, uint64_t bytes)
 {
+    /* btrfs writes a page into reserved space only once, and its next version far away. An append
+     * changes the last page, so each would cost two seeks, and as many at every later read. */
+    struct statfs system;
+    if (fstatfs(fd, &system) == 0 && (uint32_t)system.f_type == BTRFS_SUPER_MAGIC)
+        return;
     if (bytes == 0 || kv_space_free_bytes(directory) / PREALLOCATE_FREE_TIMES < bytes)
         return;
     int number = allocate(fd, bytes);

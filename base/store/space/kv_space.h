@@ -41,7 +41,8 @@ uint64_t kv_space_sizing_bytes(const char *directory);
 /* A limit was found since kv_space_watch, and is so low that files sized for the whole disk would
  * fill it. The store should be opened again. */
 bool kv_space_is_oversized(void);
-/* Allocates space for a new file, unless the disk is getting full. That makes its syncs cheaper. */
+/* Allocates space for a new file, unless the disk is getting full or has btrfs. That makes its
+ * syncs cheaper. */
 void kv_space_preallocate(const char *directory, int fd, uint64_t bytes);
 /* The free space that the store leaves to a master under the same quota, unless it needs that to
  * work: KV_SPACE_SHARED_BYTES with a limit, else 0. */

@@ -76,8 +76,10 @@ static enum err write_pieces(struct value_log *log, struct stream *stream, uint6
         offset += (uint64_t)written;
         skip(&pieces, &count, (size_t)written);
     }
-    /* The disk starts now, while the next records are being copied; the sync makes the promise. */
-    if (offset >= stream->started_bytes + BUFFER_BYTES) {
+    /* The disk starts now, while the next records are being copied; the sync makes the promise.
+     * The last page is left out: the next record changes it, and writing it twice costs a seek. */
+    offset -= offset % BUFFER_BYTES;
+    if (offset > stream->started_bytes) {
         (void)sync_file_range(stream->fd, (off_t)stream->started_bytes,
                               (off_t)(offset - stream->started_bytes), SYNC_FILE_RANGE_WRITE);
         stream->started_bytes = offset;
