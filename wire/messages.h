@@ -292,7 +292,8 @@ static inline bool origin_is_none(struct origin a)
     F(ORIGIN, current, 0) /* CONDITION: the version that was there, none = absent. OK, in a bucket \
                              with versions: the id of the one that was made or changed */          \
     F(U32, replicas_durable, 0)                                                                    \
-    F(U32, exactly, 0) /* not 0: the outcome; `outcome` is what older releases know instead */
+    F(U32, exactly, 0) /* not 0: the outcome; `outcome` is what older releases know instead */     \
+    F(U32, disk_wait_us, 0) /* as in an ACK, for the whole chain */
 
 /* client -> tail: object and, if inline, its value. */
 #define WIRE_FIELDS_get(F)                                                                         \
@@ -504,7 +505,9 @@ static inline bool origin_is_none(struct origin a)
     WIRE_CONTENT_SUM(F)                                                                            \
     F(U32, full_node,                                                                              \
       0)            /* with `full`: the nearest such node; 0: an older release does not say */     \
-    F(U8, spare, 0) /* with `full`: enum wire_spare */
+    F(U8, spare, 0) /* with `full`: enum wire_spare */                                             \
+    /* How long a chunk may wait for the disks from the sender to the tail (R194); 0: unknown. */  \
+    F(U32, disk_wait_us, 0)
 
 /* Any process -> one with an older row: active rows only (R5, R28). */
 #define WIRE_FIELDS_rows(F)                                                                        \

@@ -163,6 +163,7 @@ struct cn_event {
     bool refused;
     uint64_t token;
     enum err err;
+    uint32_t disk_wait_us; /* STORED: how long a chunk may wait for this disk (R194); 0: unknown */
     uint64_t space_total;
     uint64_t space_free;
     uint64_t data_bytes;   /* SPACE: of all chains, about */

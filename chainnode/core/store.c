@@ -342,6 +342,7 @@ void cn_recv_stored(struct cn_core *core, const struct cn_event *event)
     PRE(CN_BATCHES(core)->stores_count > 0 && CN_BATCHES(core)->stores[0].token == event->token);
     struct cn_store store = CN_BATCHES(core)->stores[0];
     cn_disk_stored(core, &store);
+    core->disk_wait_us = event->disk_wait_us;
     core->stored_token = store.token;
     if (store.is_sync)
         core->synced_token = store.token;

@@ -1,5 +1,5 @@
 # The driver of the node's core, in two libraries: parts that tests use alone, and the loop with its network.
-add_library(catena_node_parts STATIC chunk_reader.c load/cpu_wait.c load/written.c families.c reclaimer.c scrub.c scrub_codec.c settings.c space.c turn.c
+add_library(catena_node_parts STATIC chunk_reader.c load/commit_cost.c load/cpu_wait.c load/written.c families.c reclaimer.c scrub.c scrub_codec.c settings.c space.c turn.c
                                      get_queue.c values_dir.c coding/mailbox.c coding/scrub_fragments.c coding/work_pool.c
                                      preserved/tolerant.c)
 target_link_libraries(catena_node_parts PUBLIC catena_store catena_cn_core catena_wire Threads::Threads)

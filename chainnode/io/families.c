@@ -12,7 +12,6 @@
 
 enum {
     BLOOM_BITS = 10,
-    EXTERNAL_BYTES_MIN = 16384,
     SMALL_BUFFER_BYTES = 1 << 20,
     STATE_KEY_BYTES = 6, /* state and sum of a chain, with every write to it */
     CHAIN_KEY_BYTES = 4, /* copies, backups and logs write keys in their order */
@@ -57,7 +56,7 @@ void families_layout(const char *directory, uint64_t cache_bytes, uint64_t write
         [CN_FAMILY_CHUNKS] = {.name = "chunks",
                               .reclaimed = true,
                               .bloom_bits = BLOOM_BITS,
-                              .external_min_bytes = EXTERNAL_BYTES_MIN,
+                              .external_min_bytes = FAMILIES_EXTERNAL_BYTES_MIN,
                               .write_buffer_bytes = share(write_buffer_bytes, SHARE_CHUNKS)},
         [CN_FAMILY_UPLOADS] = {.name = "uploads", .write_buffer_bytes = SMALL_BUFFER_BYTES},
         [CN_FAMILY_SESSIONS] = {.name = "sessions",

@@ -10,6 +10,8 @@
 
 enum { FAMILIES_PATH_BYTES = 4096 };
 
+enum { FAMILIES_EXTERNAL_BYTES_MIN = 16384 }; /* A smaller chunk stays out of the value log. */
+
 struct families {
     struct kv_store_options options; /* points to what follows */
     struct kv_store_family families[CN_FAMILY_COUNT];

@@ -28,8 +28,10 @@ static uint64_t next_due_us(struct node *node)
 static void step_stored(struct node *node, const struct store_done *done, uint32_t count)
 {
     for (uint32_t i = 0; i < count; i++) {
-        struct cn_event event = {
-            .kind = CN_EVENT_STORED, .token = done[i].token, .err = done[i].err};
+        struct cn_event event = {.kind = CN_EVENT_STORED,
+                                 .token = done[i].token,
+                                 .err = done[i].err,
+                                 .disk_wait_us = atomic_load(&node->disk_wait_us)};
         node_step(node, &event);
         /* What the disk holds after a failed write is not known: never go on (case 40). */
         if (done[i].err != ERR_OK)

@@ -115,6 +115,7 @@ struct node {
     uint64_t batches_submitted; /* to the writer, and of them reported stored */
     uint64_t batches_stored;
     atomic_uint_fast64_t batches_waiting; /* for the writer */
+    _Atomic uint32_t disk_wait_us;        /* commit_cost_wait_us, as the writer has last found it */
     uint64_t members_us;                  /* when the verifier was told last which copies serve */
     struct cn_core *core;
     struct cn_effects effects;

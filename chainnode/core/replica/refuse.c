@@ -4,6 +4,7 @@
 #include "chainnode/core/state/effects.h"
 #include "chainnode/core/state/map.h"
 #include "chainnode/core/state/membership.h"
+#include "chainnode/core/state/write_window.h"
 
 void cn_updated(struct cn_core *core, const struct cn_chain *chain, uint64_t conn, uint64_t request,
                 uint32_t outcome, struct origin version, struct origin current)
@@ -18,6 +19,7 @@ void cn_updated(struct cn_core *core, const struct cn_chain *chain, uint64_t con
     updated->version = version;
     updated->current = current;
     updated->replicas_durable = chain->row.members_count;
+    updated->disk_wait_us = cn_disk_wait_us(core, chain);
 }
 
 /* R52: who has a row from a node alone has to find its members, and the halves of its chain. */

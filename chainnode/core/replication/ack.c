@@ -69,6 +69,7 @@ static void ack_from_successor(struct cn_core *core, struct cn_chain *chain,
     if (is_new) {
         successor->is_full = ack->full;
         successor->spare = ack->spare;
+        successor->disk_wait_us = ack->disk_wait_us;
         successor->full_node = ack->full ? ack->full_node : 0;
         if (!was_known) {
             successor->is_known = true;

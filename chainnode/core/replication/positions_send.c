@@ -5,6 +5,7 @@
 #include "chainnode/core/state/effects.h"
 #include "chainnode/core/state/membership.h"
 #include "chainnode/core/state/state.h"
+#include "chainnode/core/state/write_window.h"
 #include "chainnode/core/write/admission.h"
 
 enum { SUM_EVERY = 1024 }; /* entries */
@@ -110,6 +111,7 @@ static void send_ack(struct cn_core *core, struct cn_chain *chain)
     ack->full = is_full;
     ack->full_node = full_node;
     ack->spare = spare;
+    ack->disk_wait_us = cn_disk_wait_us(core, chain);
     ack->sync = chain->role == CN_ROLE_JOINER ? chain->target.sync : 0;
     ack->proof = proof_above(chain);
     tell_sum(chain, ack);

@@ -12,6 +12,13 @@ static inline bool cn_write_window_fits(const struct cn_core *core, uint64_t val
            window->bytes + value_bytes <= window->limit_bytes;
 }
 
+/* R194: how long a chunk may wait for the slowest disk from this replica to the tail. */
+static inline uint32_t cn_disk_wait_us(const struct cn_core *core, const struct cn_chain *chain)
+{
+    uint32_t below_us = chain->successor.disk_wait_us;
+    return core->disk_wait_us > below_us ? core->disk_wait_us : below_us;
+}
+
 /* A head has ordered the entry. */
 static inline void cn_write_window_add(struct cn_core *core, struct cn_entry *entry)
 {

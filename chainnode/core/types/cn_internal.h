@@ -216,7 +216,8 @@ struct cn_core {
     struct cn_chain *splitting;   /* the one that has a twin */
 
     bool is_full;
-    uint8_t spare; /* with is_full: enum wire_spare */
+    uint8_t spare;         /* with is_full: enum wire_spare */
+    uint32_t disk_wait_us; /* as in the latest STORED event */
 
     uint64_t beat;
     uint64_t challenge; /* highest of a master: each heartbeat echoes it */

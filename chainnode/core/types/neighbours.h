@@ -25,9 +25,10 @@ struct cn_successor {
     uint64_t heard_us;
     uint64_t progress_us; /* acked advanced, or nothing was owed */
     bool is_full;
-    uint8_t spare;      /* with is_full: enum wire_spare */
-    uint32_t full_node; /* with is_full: the node whose disk it is; 0 if that was not reported */
-    uint64_t sum_next;  /* 0, or its rows had `sum` before this entry */
+    uint8_t spare;         /* with is_full: enum wire_spare */
+    uint32_t full_node;    /* with is_full: the node whose disk it is; 0 if that was not reported */
+    uint32_t disk_wait_us; /* as in its latest ACK */
+    uint64_t sum_next;     /* 0, or its rows had `sum` before this entry */
     struct content_sum sum;
     bool is_same;      /* it had this member's when they were compared last */
     bool is_different; /* it had another one (R41) */

@@ -275,8 +275,35 @@ START_TEST(a_head_admits_what_commits_in_time)
 }
 END_TEST
 
-SUITE_MAIN("chain_load", a_neighbour_that_is_not_heard_is_reported_soon,
-           a_neighbour_that_is_heard_gets_seconds, a_queue_that_moves_is_waited_for_until_it_stops,
+static uint32_t reported_disk_wait_us(struct world *world, uint64_t upload)
+{
+    uint64_t request = world_stage(world, 0, "key", upload, 0, "chunk");
+    world_run(world);
+    const struct wire_message *reply = world_reply(world, request);
+    ck_assert(reply != NULL && reply->type == WIRE_UPDATED);
+    return reply->u.updated.disk_wait_us;
+}
+
+START_TEST(a_client_learns_the_wait_for_the_slowest_disk_of_the_chain)
+{
+    struct world *world = world_new(3, 1);
+    world_row_push(world, 0, "123", 0);
+    world_advance(world, SECOND);
+    for (uint32_t slow = 1; slow <= 3; slow++) {
+        for (uint32_t node = 1; node <= 3; node++)
+            world->nodes[node].disk_wait_us = node == slow ? 300000 - slow : 2000;
+        ck_assert_uint_eq(reported_disk_wait_us(world, slow), 300000 - slow);
+    }
+    world_row_push(world, 0, "12", 0);
+    world_advance(world, SECOND);
+    ck_assert_uint_eq(reported_disk_wait_us(world, 4), 2000);
+    world_free(world);
+}
+END_TEST
+
+SUITE_MAIN("chain_load", a_client_learns_the_wait_for_the_slowest_disk_of_the_chain,
+           a_neighbour_that_is_not_heard_is_reported_soon, a_neighbour_that_is_heard_gets_seconds,
+           a_queue_that_moves_is_waited_for_until_it_stops,
            a_resync_rests_after_a_slow_range_while_there_are_clients,
            no_queue_excuses_a_chain_for_ever, a_predecessor_whose_bytes_arrive_is_not_reported,
            an_entry_is_not_added_to_a_long_queue_again_and_again,

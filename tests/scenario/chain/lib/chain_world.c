@@ -398,7 +398,8 @@ void world_complete_store(struct world *world, uint32_t id)
     else if (node->is_sync[0])
         kv_memory_sync_oldest(node->store,
                               kv_memory_unsynced(node->store) - (node->tokens_count - 1));
-    struct cn_event event = {.kind = CN_EVENT_STORED, .token = node->tokens[0]};
+    struct cn_event event = {
+        .kind = CN_EVENT_STORED, .token = node->tokens[0], .disk_wait_us = node->disk_wait_us};
     node->tokens_count--;
     for (uint32_t i = 0; i < node->tokens_count; i++) {
         node->tokens[i] = node->tokens[i + 1];

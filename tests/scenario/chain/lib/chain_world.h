@@ -47,6 +47,7 @@ struct world_node {
     bool is_sync[WORLD_STORES];
     struct kv_batch *late[WORLD_STORES]; /* not visible before they are stored */
     uint32_t tokens_count;
+    uint32_t disk_wait_us; /* what its STORED events say (R194) */
     bool are_stores_held;
     bool are_stores_late; /* what is under way is not visible yet (base/kv.h) */
     bool is_paused;       /* SIGSTOP: takes no events */
