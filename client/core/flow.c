@@ -8,7 +8,6 @@ void flow_init(struct flow *flow, uint64_t most_bytes)
     *flow = (struct flow){
         .most_bytes = most_bytes,
         .usual_us = FLOW_USUAL_US,
-        .longest_us = FLOW_LONGEST_US,
         .window_bytes = most_bytes < FLOW_FIRST_BYTES ? most_bytes : FLOW_FIRST_BYTES,
         .shortest_us = UINT64_MAX,
         .next_shortest_us = UINT64_MAX,
@@ -33,9 +32,9 @@ static void learn(struct flow *flow, uint64_t now_us, uint64_t took_us)
 
 static void resize(struct flow *flow, uint64_t bytes)
 {
-    uint64_t least = flow->longest_us < FLOW_LONGEST_US ? FLOW_LEAST_BYTES / 4 : FLOW_LEAST_BYTES;
-    bytes = u64_max(bytes, least);
-    flow->window_bytes = bytes < flow->most_bytes ? bytes : flow->most_bytes;
+    uint64_t least = flow->limit == FLOW_SHARED_LINK ? FLOW_LEAST_BYTES / 4 : FLOW_LEAST_BYTES;
+    uint64_t most = flow->limit == FLOW_DISK ? 2 * flow->most_bytes : flow->most_bytes;
+    flow->window_bytes = u64_min(u64_max(bytes, least), most);
 }
 
 static void shrink(struct flow *flow, uint64_t now_us, uint64_t sent_us, uint64_t by_bytes)
@@ -46,36 +45,83 @@ static void shrink(struct flow *flow, uint64_t now_us, uint64_t sent_us, uint64_
     flow->shrunk_us = now_us;
 }
 
+/* One step for each window that is answered in time. */
+static void grow_by_steps(struct flow *flow, const struct flow_answer *answer)
+{
+    resize(flow, flow->window_bytes + (answer->bytes * FLOW_STEP_BYTES / flow->window_bytes));
+}
+
 static bool is_far(const struct flow *flow)
 {
     return flow->shortest_us > flow->usual_us / 2 && flow->shortest_us < FLOW_FAR_US;
 }
 
-void flow_answered(struct flow *flow, uint64_t now_us, uint64_t sent_us, uint64_t bytes,
-                   bool is_full)
+static void follow_link(struct flow *flow, uint64_t now_us, const struct flow_answer *answer)
 {
-    uint64_t took_us = now_us - sent_us;
-    learn(flow, now_us, took_us);
-    flow->is_overloaded = took_us > flow->longest_us;
-    if (flow->is_overloaded) {
-        shrink(flow, now_us, sent_us, flow->window_bytes / 2);
-        return;
-    }
-    if (flow->longest_us < FLOW_LONGEST_US) { /* the other uploads are the queue */
-        if (is_full)
-            resize(flow, flow->window_bytes + bytes / 4);
-        return;
-    }
+    uint64_t took_us = now_us - answer->sent_us;
     if (took_us > flow->usual_us && took_us > 2 * flow->shortest_us) {
-        if (!is_far(flow) || sent_us >= flow->timely_us)
-            shrink(flow, now_us, sent_us, flow->window_bytes / 4);
+        if (!is_far(flow) || answer->sent_us >= flow->timely_us)
+            shrink(flow, now_us, answer->sent_us, flow->window_bytes / 4);
         return;
     }
     flow->timely_us = now_us;
-    if (is_full && is_far(flow) && took_us <= flow->shortest_us + (flow->shortest_us / 2))
-        resize(flow, flow->window_bytes + bytes);
-    else if (is_full) /* another step when a whole window was answered in time */
-        resize(flow, flow->window_bytes + bytes * FLOW_STEP_BYTES / flow->window_bytes);
+    if (!answer->is_full)
+        return;
+    if (is_far(flow) && took_us <= flow->shortest_us + (flow->shortest_us / 2))
+        resize(flow, flow->window_bytes + answer->bytes);
+    else
+        grow_by_steps(flow, answer);
+}
+
+static void follow_disk(struct flow *flow, uint64_t now_us, const struct flow_answer *answer)
+{
+    uint64_t took_us = now_us - answer->sent_us;
+    if (took_us > answer->disk_wait_us) {
+        shrink(flow, now_us, answer->sent_us, flow->window_bytes / 8);
+        return;
+    }
+    flow->timely_us = now_us;
+    if (!answer->is_full)
+        return;
+    if (4 * took_us <= 3 * answer->disk_wait_us)
+        resize(flow, flow->window_bytes + answer->bytes);
+    else
+        grow_by_steps(flow, answer);
+}
+
+/* The disks set the limit if they explain most of the time, also that of the quickest chunk. */
+static enum flow_limit limit_of(const struct flow *flow, uint64_t took_us,
+                                const struct flow_answer *answer)
+{
+    uint64_t disk_us = answer->disk_wait_us;
+    if (disk_us > flow->usual_us && disk_us > flow->shortest_us && took_us <= 2 * disk_us)
+        return FLOW_DISK;
+    return answer->shares_slow_link ? FLOW_SHARED_LINK : FLOW_LINK;
+}
+
+void flow_answered(struct flow *flow, uint64_t now_us, const struct flow_answer *answer)
+{
+    uint64_t took_us = now_us - answer->sent_us;
+    learn(flow, now_us, took_us);
+    flow->limit = limit_of(flow, took_us, answer);
+    flow->is_overloaded =
+        took_us > (flow->limit == FLOW_SHARED_LINK ? FLOW_SHARED_US : FLOW_LONGEST_US);
+    if (flow->is_overloaded) {
+        shrink(flow, now_us, answer->sent_us, flow->window_bytes / 2);
+        return;
+    }
+    switch (flow->limit) {
+    case FLOW_LINK:
+        follow_link(flow, now_us, answer);
+        break;
+    case FLOW_SHARED_LINK: /* the other uploads are the queue */
+        if (answer->is_full)
+            resize(flow, flow->window_bytes + (answer->bytes / 4));
+        break;
+    case FLOW_DISK:
+        follow_disk(flow, now_us, answer);
+        break;
+    }
 }
 
 void flow_refused(struct flow *flow, uint64_t now_us, uint64_t sent_us)
@@ -97,6 +143,11 @@ void flow_stream_moved(struct flow_stream *stream, struct flow_mark mark, uint64
     uint64_t took_us = now_us - mark.since_us + 1;
     uint64_t far_us = PLANTED(R182_QUEUE_COUNTS) ? took_us : round_trip_us;
     stream->needed_bytes = 3 * (stream->moved_bytes - mark.moved_bytes) * far_us / took_us;
+}
+
+uint64_t flow_turn_bytes(uint64_t uploads)
+{
+    return FLOW_ROUND_BYTES / u64_max(uploads, 1);
 }
 
 uint64_t flow_stream_bytes(const struct flow_stream *stream, uint64_t chunk_bytes,

@@ -104,7 +104,7 @@ struct catena_options {
     const char *masters;   /* "host:port,host:port,..."; NULL: environment CATENA_MASTERS */
     uint32_t timeout_ms;   /* default deadline of an operation; 0 = 30,000 */
     uint32_t window_bytes; /* in flight per stream, at most; 0 = 16 MiB. Bounds a stream's memory.
-                              It takes more than 4 MiB only where the link's delay calls for that */
+                              It takes more than 4 MiB only for distant nodes or slow disks */
     uint32_t requests_max; /* in flight per client; 0 = 1,024. More block (or get CATENA_BUSY if
                               async) */
     /* Where callbacks run: after those of one round. Who hands results over to other threads can

@@ -91,8 +91,8 @@ enum args_outcome options_read(struct options *options, int argc, char **argv, s
         {"head-max", ARGS_SIZE, &options->head_bytes, "32KiB", 4096, HTTP_HEAD_BYTES_MAX, false,
          NULL, "maximum size of the request line and headers together"},
         {"window", ARGS_SIZE, &options->window, "16MiB", 1048576, 67108864, false, NULL,
-         "maximum bytes in flight to the cluster per large object; over 4 MiB only if the link's "
-         "delay calls for it"},
+         "maximum bytes in flight to the cluster per large object; over 4 MiB only for distant "
+         "nodes or slow disks"},
         {"memory", ARGS_SIZE, &options->memory, "0", 0, 0, false, NULL,
          "memory for values in transit, in both directions; 0: a quarter of the machine's or the "
          "cgroup's memory"},

@@ -275,7 +275,10 @@ void update_receive(struct cl_core *core, struct request *request,
     take_current(op, updated->current, &result);
     if (op->in.kind == CL_OP_PUT)
         update_describe_value(&op->in, &result);
-    else if (op->in.kind == CL_OP_STAGE)
-        result.round_trip_us = flow_round_trip_us(&request->peer->windows[WINDOW_CHUNKS_OUT].flow);
+    if (op->in.kind == CL_OP_STAGE) {
+        const struct flow *flow = &request->peer->windows[WINDOW_CHUNKS_OUT].flow;
+        result.round_trip_us = flow_round_trip_us(flow);
+        result.is_disk_bound = flow->limit == FLOW_DISK;
+    }
     op_end(core, op, &result, NULL);
 }

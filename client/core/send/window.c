@@ -8,6 +8,8 @@
 #include "client/core/state/upload.h"
 
 enum { PAUSE_MAX_US = 2000000, AVERAGED_VALUES = 4, FIRST_TURN_CHUNKS = 4 };
+/* A head refuses what exceeds its bound for one chain, small writes too. So they keep some room. */
+enum { CHAIN_BYTES_MAX = BOUND_CHAIN_PENDING_BYTES - BOUND_CHUNK_BYTES };
 
 /* ---- shares ---- */
 
@@ -90,15 +92,31 @@ static void forgive_debts(struct cl_core *core, struct window *window)
 
 /* ---- turns ---- */
 
-static bool has_room(struct cl_core *core, struct window *window, uint64_t bytes)
+/* Only at a disk does a whole window wait at the head, rather than travel. */
+static bool fills_chain(const struct op *op, struct share share)
 {
+    const struct window *window = share.window;
+    if (window->flow.limit != FLOW_DISK || window->used + share.bytes <= CHAIN_BYTES_MAX)
+        return false;
+    uint64_t bytes = share.bytes;
+    LIST_FOREACH (node, &window->peer->requests) {
+        const struct request *request = CONTAINER_OF(node, struct request, by_peer);
+        if (request->window == window && request->op != op && request->op->chain == op->chain)
+            bytes += request->window_bytes;
+    }
+    return bytes > CHAIN_BYTES_MAX;
+}
+
+static bool has_room(struct cl_core *core, const struct op *op, struct share share)
+{
+    struct window *window = share.window;
     if (core->now_us < window->paused_until_us) {
         timer_note(core, window->paused_until_us);
         return false;
     }
-    if (!flow_has_room(&window->flow, window->used, bytes))
+    if (!flow_has_room(&window->flow, window->used, share.bytes))
         forgive_debts(core, window);
-    return flow_has_room(&window->flow, window->used, bytes);
+    return flow_has_room(&window->flow, window->used, share.bytes) && !fills_chain(op, share);
 }
 
 static void note_overload(const struct cl_core *core, struct op *op, const struct peer *peer)
@@ -118,11 +136,24 @@ static bool is_too_late(const struct cl_core *core, const struct op *op,
            core->now_us - op->submitted_us > op->patience_us / 4;
 }
 
-/* An upload's first turn covers several small chunks, so that a short one needs only one. */
-static bool follows_at_once(const struct op *op, struct share share)
+/* Whether a chunk belongs to the turn of the one before it, and so goes to the front of the queue.
+ */
+static bool continues_turn(const struct cl_core *core, const struct op *op, struct share share)
 {
-    return op->in.kind == CL_OP_STAGE && op->in.index > 0 && op->in.index < FIRST_TURN_CHUNKS &&
-           share.bytes * FIRST_TURN_CHUNKS <= BOUND_CHUNK_BYTES;
+    const struct window *window = share.window;
+    if (op->in.kind != CL_OP_STAGE)
+        return false;
+    switch (window->flow.limit) {
+    case FLOW_LINK:
+        break;
+    case FLOW_SHARED_LINK: /* R189: a short upload needs only one turn */
+        return op->in.index > 0 && op->in.index < FIRST_TURN_CHUNKS &&
+               share.bytes * FIRST_TURN_CHUNKS <= BOUND_CHUNK_BYTES;
+    case FLOW_DISK: /* R196 */
+        return id128_equal(window->staging, op->in.upload) &&
+               window->turn_bytes + share.bytes <= flow_turn_bytes(core->uploads.count);
+    }
+    return false;
 }
 
 enum window_entry window_enter(struct cl_core *core, struct op *op, struct peer *peer)
@@ -137,12 +168,12 @@ enum window_entry window_enter(struct cl_core *core, struct op *op, struct peer 
         note_overload(core, op, peer);
         return WINDOW_TOO_LATE;
     }
-    if ((has_turn || list_is_empty(&window->ops)) && has_room(core, window, share.bytes))
+    if ((has_turn || list_is_empty(&window->ops)) && has_room(core, op, share))
         return WINDOW_ENTERED;
     op_wait(op, OP_WAIT_WINDOW);
     op->target = peer->id;
     op->has_waited = is_chunk(op);
-    if (follows_at_once(op, share) && window->flow.longest_us < FLOW_LONGEST_US)
+    if (continues_turn(core, op, share))
         list_insert_before(window->ops.next, &op->window_node);
     else
         list_append(&window->ops, &op->window_node);
@@ -162,7 +193,7 @@ bool window_wake(struct cl_core *core)
             continue;
         }
         struct op *op = CONTAINER_OF(list_first(&window->ops), struct op, window_node);
-        if (!has_room(core, window, share_of(op, window->peer).bytes))
+        if (!has_room(core, op, share_of(op, window->peer)))
             continue;
         op->has_turn = true;
         op_wake(core, op);
@@ -172,6 +203,16 @@ bool window_wake(struct cl_core *core)
 }
 
 /* ---- requests ---- */
+
+static void note_staged(struct cl_core *core, const struct op *op, struct share share)
+{
+    if (op->in.index > 0 && !id128_equal(core->staging, op->in.upload))
+        core->mixed_us = core->now_us;
+    if (!id128_equal(share.window->staging, op->in.upload))
+        share.window->turn_bytes = 0;
+    core->staging = share.window->staging = op->in.upload;
+    share.window->turn_bytes += share.bytes;
+}
 
 void window_take(struct cl_core *core, struct request *request)
 {
@@ -183,11 +224,8 @@ void window_take(struct cl_core *core, struct request *request)
     request->window_bytes = share.bytes;
     if (share.window->used == 0)
         share.window->begun_us = core->now_us;
-    if (op->in.kind == CL_OP_STAGE) {
-        if (op->in.index > 0 && !id128_equal(core->staging, op->in.upload))
-            core->mixed_us = core->now_us;
-        core->staging = op->in.upload;
-    }
+    if (op->in.kind == CL_OP_STAGE)
+        note_staged(core, op, share);
     share.window->used += share.bytes;
     if (op->has_waited) {
         op->in.deadline_us = core->now_us + op->patience_us;
@@ -243,8 +281,15 @@ static void note_answer(const struct cl_core *core, struct window *window, uint6
     if (core->message->type == WIRE_CHUNK && core->message->u.chunk.coded_count > 0)
         return; /* a stub says nothing about how fast the server sends chunks */
     window->took_us = core->now_us - sent_us;
-    window->flow.longest_us = shares_slow_link(core, window) ? FLOW_SHARED_US : FLOW_LONGEST_US;
-    flow_answered(&window->flow, core->now_us, sent_us, bytes, !list_is_empty(&window->ops));
+    bool is_staged = window->kind == WINDOW_CHUNKS_OUT && core->message->type == WIRE_UPDATED;
+    const struct flow_answer answer = {
+        .sent_us = sent_us,
+        .bytes = bytes,
+        .disk_wait_us = is_staged ? core->message->u.updated.disk_wait_us : 0,
+        .is_full = !list_is_empty(&window->ops),
+        .shares_slow_link = shares_slow_link(core, window),
+    };
+    flow_answered(&window->flow, core->now_us, &answer);
 }
 
 void window_moved(struct cl_core *core, const struct request *request)

@@ -29,6 +29,8 @@ struct window {
     uint64_t answered;         /* the id of the latest request that was answered */
     uint64_t answered_sent_us; /* when that request was sent */
     uint64_t paused_until_us;  /* nothing is sent before */
+    struct id128 staging;      /* the upload whose chunk was sent last */
+    uint64_t turn_bytes;       /* how much of that upload was sent in a row */
     struct list_node debts;    /* struct window_debt, owned */
     struct list_node ops;      /* struct op.window_node: in the order of their turns */
     struct list_node node;     /* in core->windows, if any operation waits */

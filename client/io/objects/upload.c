@@ -12,6 +12,7 @@
 #include <string.h>
 
 #include "base/contract.h"
+#include "base/generic/u64.h"
 #include "base/hash.h"
 #include "base/system/clock.h"
 #include "base/system/condition.h"
@@ -126,11 +127,12 @@ static void count(struct upload *upload, uint64_t bytes_under_way)
 }
 
 /* With the mutex. */
-static void note_pace(const struct stage *stage)
+static void note_pace(const struct stage *stage, const struct cl_result *result)
 {
     struct catena_client *client = stage->upload->client;
     uint64_t took_us = engine_now_us() - stage->mark.since_us;
     client->memory.uploaded += stage->length;
+    client->memory.is_disk_bound = result->is_disk_bound;
     memory_note_pace(&client->memory, client->memory.uploaded - stage->uploaded, took_us,
                      transport_behind_ago_us(client->transport) < took_us);
 }
@@ -155,7 +157,7 @@ static void stage_done(struct call *call, const struct call_end *end)
     flow_stream_moved(&upload->flow, stage->mark, engine_now_us(), stage->length,
                       end->result->round_trip_us);
     if (end->result->err == ERR_OK)
-        note_pace(stage);
+        note_pace(stage, end->result);
     list_remove(&stage->node);
     count(upload, upload->bytes_under_way - stage->length);
     /* With the mutex held: a blocked writer may free the upload right after. */
@@ -246,12 +248,20 @@ static void stage_filled(struct upload *upload)
     stage_chunk(upload, chunk);
 }
 
+/* A disk's commit needs more than a round trip shows, and the upload's turn has to be ready. */
+static uint64_t window_bytes(const struct upload *upload)
+{
+    const struct catena_client *client = upload->client;
+    uint64_t bytes = flow_stream_bytes(&upload->flow, upload->chunk_bytes, client->window_bytes);
+    if (!client->memory.is_disk_bound)
+        return bytes;
+    return u64_max(bytes, u64_min(flow_turn_bytes(client->memory.uploads), client->window_bytes));
+}
+
 static bool has_room(const struct upload *upload)
 {
     return upload->bytes_under_way == 0 ||
-           (upload->bytes_under_way + upload->chunk_bytes <=
-                flow_stream_bytes(&upload->flow, upload->chunk_bytes,
-                                  upload->client->window_bytes) &&
+           (upload->bytes_under_way + upload->chunk_bytes <= window_bytes(upload) &&
             memory_may_upload_ahead(&upload->client->memory, upload->chunk_bytes));
 }
 

@@ -81,6 +81,19 @@ START_TEST(chunks_shrink_on_a_full_link_only)
 }
 END_TEST
 
+START_TEST(a_slow_disk_gets_large_chunks_as_far_as_memory_allows)
+{
+    struct memory memory;
+    memory_init(&memory, 512 * (uint64_t)MIB);
+    store_a_mebibyte_a_second(&memory, false);
+    memory.is_disk_bound = true;
+    memory.uploads = 20;
+    ck_assert_uint_eq(memory_chunk_bytes(&memory), MIB);
+    memory.limit = 64 * (uint64_t)MIB;
+    ck_assert_uint_eq(memory_chunk_bytes(&memory), MIB / 8);
+}
+END_TEST
+
 START_TEST(programs_of_the_first_release_open)
 {
     close_client(open_client(0, offsetof(struct catena_options, memory_bytes)));
@@ -188,7 +201,9 @@ START_TEST(a_reader_seeks_within_the_version_that_it_opened)
 }
 END_TEST
 
-SUITE_MAIN("client_memory", chunks_shrink_on_a_full_link_only, chunks_of_any_number_of_uploads_fit,
-           programs_of_the_first_release_open, many_streams_of_one_thread_go_on_in_little_memory,
+SUITE_MAIN("client_memory", chunks_shrink_on_a_full_link_only,
+           a_slow_disk_gets_large_chunks_as_far_as_memory_allows,
+           chunks_of_any_number_of_uploads_fit, programs_of_the_first_release_open,
+           many_streams_of_one_thread_go_on_in_little_memory,
            a_reader_that_paused_gets_the_same_bytes,
            a_reader_seeks_within_the_version_that_it_opened)

@@ -11,7 +11,16 @@ struct server {
     uint64_t sent_us[LINE_MAX]; /* a ring */
     unsigned first;
     unsigned length;
+    uint64_t disk_wait_us; /* what its answers report */
 };
+
+static void answer(struct flow *flow, uint64_t now_us, uint64_t sent_us, uint64_t disk_wait_us)
+{
+    flow_answered(
+        flow, now_us,
+        &(struct flow_answer){
+            .sent_us = sent_us, .bytes = CHUNK, .disk_wait_us = disk_wait_us, .is_full = true});
+}
 
 /* Fills the window at every moment, and lets the server answer for so long. Returns how many chunks
  * it answered. */
@@ -31,7 +40,7 @@ static unsigned serve(struct server *server, uint64_t for_us, uint64_t chunk_us,
             server->now_us = earliest_us;
         server->first = (server->first + 1) % LINE_MAX;
         server->length--;
-        flow_answered(&server->flow, server->now_us, sent_us, CHUNK, true);
+        answer(&server->flow, server->now_us, sent_us, server->disk_wait_us);
         answered++;
     }
     return answered;
@@ -152,14 +161,89 @@ START_TEST(single_late_answers_of_a_far_server_are_no_queue)
     struct server server = {.now_us = SECOND};
     flow_init(&server.flow, MOST);
     (void)serve(&server, SECOND, 1000, 60000);
-    flow_answered(&server.flow, server.now_us + 1000, server.now_us - 150000, CHUNK, true);
+    answer(&server.flow, server.now_us + 1000, server.now_us - 150000, 0);
     ck_assert_uint_eq(server.flow.window_bytes, MOST);
     (void)serve(&server, 5ULL * SECOND, 30000, 60000); /* the link holds three chunks now */
     ck_assert_uint_le(server.length, 6);
 }
 END_TEST
 
-SUITE_MAIN("cl_flow", single_late_answers_of_a_far_server_are_no_queue,
+enum { FIXED_US = 30000, TRANSFER_US = 6000, DISK_WAIT_US = 250000, CLIENTS_MAX = 8 };
+
+struct disk_load {
+    unsigned chunks;         /* that were stored */
+    uint64_t two_commits_us; /* the longest time of two commits in a row, after the first second */
+};
+
+/* A hard disk for five seconds. Each commit takes all chunks that waited when the one before it
+ * ended. So those that are sent for its answers wait for the next but one. */
+static struct disk_load load_disk(unsigned clients, uint64_t disk_wait_us)
+{
+    struct flow flows[CLIENTS_MAX];
+    unsigned counts[2][CLIENTS_MAX] = {0};
+    uint64_t sent_us[2] = {SECOND, SECOND};
+    uint64_t now_us = SECOND;
+    uint64_t previous_us = 0;
+    struct disk_load load = {0};
+    for (unsigned c = 0; c < clients; c++) {
+        flow_init(&flows[c], MOST);
+        flows[c].window_bytes = FLOW_LEAST_BYTES;
+        counts[0][c] = counts[1][c] = 1;
+    }
+    for (unsigned turn = 0; now_us < 6ULL * SECOND; turn = 1 - turn) {
+        uint64_t took_us = FIXED_US;
+        for (unsigned c = 0; c < clients; c++)
+            took_us += (uint64_t)counts[turn][c] * TRANSFER_US;
+        now_us += took_us;
+        if (now_us > 2ULL * SECOND && previous_us + took_us > load.two_commits_us)
+            load.two_commits_us = previous_us + took_us;
+        previous_us = took_us;
+        for (unsigned c = 0; c < clients; c++) {
+            unsigned *count = &counts[turn][c];
+            for (load.chunks += *count; *count > 0; (*count)--)
+                answer(&flows[c], now_us, sent_us[turn], disk_wait_us);
+            while (
+                flow_has_room(&flows[c], (uint64_t)(*count + counts[1 - turn][c]) * CHUNK, CHUNK))
+                (*count)++;
+        }
+        sent_us[turn] = now_us;
+    }
+    return load;
+}
+
+START_TEST(a_disk_spends_most_of_its_time_on_transfers)
+{
+    ck_assert_uint_gt(load_disk(1, DISK_WAIT_US).chunks * TRANSFER_US, 5 * SECOND * 2 / 3);
+    /* A node of an older release reports nothing. */
+    ck_assert_uint_lt(load_disk(1, 0).chunks * TRANSFER_US, 5 * SECOND / 3);
+}
+END_TEST
+
+START_TEST(many_clients_together_keep_the_commits_of_a_disk_short)
+{
+    for (unsigned clients = 1; clients <= CLIENTS_MAX; clients++) {
+        struct disk_load load = load_disk(clients, DISK_WAIT_US);
+        ck_assert_uint_gt(load.chunks * TRANSFER_US, 5 * SECOND * 2 / 3);
+        ck_assert_uint_lt(load.two_commits_us, 2ULL * DISK_WAIT_US);
+    }
+}
+END_TEST
+
+/* 25 Mbit/s. The disk makes a commit for each chunk, and reports the time of three. */
+START_TEST(a_slow_link_in_front_of_a_hard_disk_has_a_short_line)
+{
+    struct server server = {.now_us = SECOND, .disk_wait_us = 3ULL * (FIXED_US + TRANSFER_US)};
+    flow_init(&server.flow, MOST);
+    (void)serve(&server, 8ULL * SECOND, 335000, FIXED_US);
+    ck_assert_int_eq(server.flow.limit, FLOW_LINK);
+    ck_assert_uint_le(server.length, 2);
+}
+END_TEST
+
+SUITE_MAIN("cl_flow", a_disk_spends_most_of_its_time_on_transfers,
+           many_clients_together_keep_the_commits_of_a_disk_short,
+           a_slow_link_in_front_of_a_hard_disk_has_a_short_line,
+           single_late_answers_of_a_far_server_are_no_queue,
            a_long_link_is_filled_in_three_round_trips,
            a_stream_takes_three_times_what_its_share_of_the_link_holds,
            a_slow_server_has_a_short_line, a_fast_server_gets_more, a_server_far_away_is_kept_busy,

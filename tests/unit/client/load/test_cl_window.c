@@ -234,7 +234,54 @@ START_TEST(a_lost_connection_leaves_nobody_waiting)
 }
 END_TEST
 
-SUITE_MAIN("cl_window", a_short_upload_on_a_shared_slow_link_needs_one_turn,
+static void answer_from_disk(struct bench *b, const struct bench_sent *sent)
+{
+    struct wire_message message = {.type = WIRE_UPDATED};
+    message.u.updated = (struct wire_updated){.request = wire_message_request(&sent->message),
+                                              .epoch = BENCH_EPOCH,
+                                              .disk_wait_us = SECOND / 4};
+    bench_advance(b, 1000);
+    bench_receive(b, sent->peer, &message);
+}
+
+START_TEST(at_a_disk_uploads_take_turns_of_many_chunks)
+{
+    enum { UPLOADS = 8, CHUNKS = 20, TURN = FLOW_ROUND_BYTES / UPLOADS / BOUND_CHUNK_BYTES };
+    struct bench *b = bench_new();
+    for (uint32_t i = 0; i < UPLOADS * CHUNKS; i++)
+        stage(b, 1 + (i % UPLOADS), i / UPLOADS);
+    uint64_t upload = 0;
+    unsigned turns = 0;
+    unsigned run = 0;
+    for (unsigned i = 0; i < WINDOW + (UPLOADS * TURN); i++) {
+        struct bench_sent *sent = expect_sent(b, WIRE_STAGE);
+        turns += i >= WINDOW && upload_of(sent) != upload;
+        run = upload_of(sent) == upload ? run + 1 : 1;
+        ck_assert_uint_le(run, TURN);
+        upload = upload_of(sent);
+        answer_from_disk(b, sent);
+    }
+    ck_assert(turns >= UPLOADS && turns <= UPLOADS + 1);
+    bench_free(b);
+}
+END_TEST
+
+START_TEST(the_chunks_of_one_chain_leave_room_for_small_writes_at_its_head)
+{
+    struct bench *b = bench_new();
+    for (uint32_t i = 0; i < 90; i++)
+        stage(b, 1, i);
+    for (unsigned i = 0; i < 40; i++)
+        answer_from_disk(b, expect_sent(b, WIRE_STAGE));
+    ck_assert_uint_eq(count_sent(b, WIRE_STAGE),
+                      (BOUND_CHAIN_PENDING_BYTES / BOUND_CHUNK_BYTES) - 1);
+    bench_free(b);
+}
+END_TEST
+
+SUITE_MAIN("cl_window", at_a_disk_uploads_take_turns_of_many_chunks,
+           the_chunks_of_one_chain_leave_room_for_small_writes_at_its_head,
+           a_short_upload_on_a_shared_slow_link_needs_one_turn,
            uploads_that_share_a_slow_link_send_one_chunk_at_a_time,
            what_is_beyond_the_window_waits_and_small_requests_pass_by,
            transfers_take_turns_by_chunks, a_chunk_is_not_late_while_others_go_before_it,
