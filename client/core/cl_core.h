@@ -263,7 +263,7 @@ struct cl_result {
     uint32_t
         part_count; /* GET, STAT: not zero: assembled; GET: the payload is a checked manifest */
     uint32_t round_trip_us; /* STAGE, CHUNK: how long a chunk takes there if it meets no queue */
-    bool is_disk_bound;     /* STAGE: the commits of the chain's disks limit uploads (R195) */
+    uint32_t round_bytes;   /* STAGE: not 0 while disks limit uploads (flow_round_bytes) */
     struct id128 multi;     /* the multipart upload that it came from */
     struct origin id;       /* of the version that was made, changed or read (wire/version_id.h) */
     const struct wire_list_item *items;

@@ -45,10 +45,10 @@ static void shrink(struct flow *flow, uint64_t now_us, uint64_t sent_us, uint64_
     flow->shrunk_us = now_us;
 }
 
-/* One step for each window that is answered in time. */
-static void grow_by_steps(struct flow *flow, const struct flow_answer *answer)
+/* An answer's part of one step for each window that is answered in time. */
+static uint64_t step_bytes(const struct flow *flow, const struct flow_answer *answer)
 {
-    resize(flow, flow->window_bytes + (answer->bytes * FLOW_STEP_BYTES / flow->window_bytes));
+    return answer->bytes * FLOW_STEP_BYTES / flow->window_bytes;
 }
 
 static bool is_far(const struct flow *flow)
@@ -70,23 +70,25 @@ static void follow_link(struct flow *flow, uint64_t now_us, const struct flow_an
     if (is_far(flow) && took_us <= flow->shortest_us + (flow->shortest_us / 2))
         resize(flow, flow->window_bytes + answer->bytes);
     else
-        grow_by_steps(flow, answer);
+        resize(flow, flow->window_bytes + step_bytes(flow, answer));
 }
 
 static void follow_disk(struct flow *flow, uint64_t now_us, const struct flow_answer *answer)
 {
     uint64_t took_us = now_us - answer->sent_us;
     if (took_us > answer->disk_wait_us) {
-        shrink(flow, now_us, answer->sent_us, flow->window_bytes / 8);
+        uint64_t excess_bytes = flow->window_bytes * (took_us - answer->disk_wait_us) / took_us;
+        shrink(flow, now_us, answer->sent_us, u64_max(excess_bytes, flow->window_bytes / 8));
         return;
     }
     flow->timely_us = now_us;
     if (!answer->is_full)
         return;
-    if (4 * took_us <= 3 * answer->disk_wait_us)
-        resize(flow, flow->window_bytes + answer->bytes);
-    else
-        grow_by_steps(flow, answer);
+    /* By the share of the wait that is unused. Steps even out the windows of several clients, but a
+     * whole one is too much for a disk that crawls. */
+    uint64_t spare_us = u64_min(answer->disk_wait_us - took_us, took_us);
+    uint64_t least = u64_min(step_bytes(flow, answer), answer->bytes / 4);
+    resize(flow, flow->window_bytes + u64_max(answer->bytes * spare_us / (took_us + 1), least));
 }
 
 /* The disks set the limit if they explain most of the time, also that of the quickest chunk. */
@@ -136,6 +138,12 @@ uint32_t flow_round_trip_us(const struct flow *flow)
     return flow->shortest_us < FLOW_FAR_US ? (uint32_t)flow->shortest_us : FLOW_FAR_US;
 }
 
+uint32_t flow_round_bytes(const struct flow *flow)
+{
+    return flow->limit == FLOW_DISK ? (uint32_t)u64_min(4 * flow->window_bytes, FLOW_ROUND_BYTES)
+                                    : 0;
+}
+
 void flow_stream_moved(struct flow_stream *stream, struct flow_mark mark, uint64_t now_us,
                        uint64_t bytes, uint32_t round_trip_us)
 {
@@ -143,11 +151,6 @@ void flow_stream_moved(struct flow_stream *stream, struct flow_mark mark, uint64
     uint64_t took_us = now_us - mark.since_us + 1;
     uint64_t far_us = PLANTED(R182_QUEUE_COUNTS) ? took_us : round_trip_us;
     stream->needed_bytes = 3 * (stream->moved_bytes - mark.moved_bytes) * far_us / took_us;
-}
-
-uint64_t flow_turn_bytes(uint64_t uploads)
-{
-    return FLOW_ROUND_BYTES / u64_max(uploads, 1);
 }
 
 uint64_t flow_stream_bytes(const struct flow_stream *stream, uint64_t chunk_bytes,

@@ -15,7 +15,7 @@ enum {
     FLOW_FIRST_BYTES = 4 << 20,
     FLOW_LEAST_BYTES = 512 * 1024,
     FLOW_STEP_BYTES = 1 << 20,
-    FLOW_ROUND_BYTES = 64 << 20, /* see flow_turn_bytes() */
+    FLOW_ROUND_BYTES = 64 << 20, /* the most that flow_round_bytes() returns */
     FLOW_USUAL_US = 30000,
     FLOW_FAR_US = 500000, /* a chunk that takes longer does so for lack of bandwidth */
     FLOW_VALUES_US = 1000000,
@@ -70,10 +70,10 @@ void flow_answered(struct flow *flow, uint64_t now_us, const struct flow_answer 
 void flow_refused(struct flow *flow, uint64_t now_us, uint64_t sent_us);
 /* The time of a chunk that meets no queue, at most FLOW_FAR_US. 0: not known. */
 uint32_t flow_round_trip_us(const struct flow *flow);
-
-/* While disks are the limit, each of that many uploads sends this much in a row, so that its chunks
- * are adjacent on disk (R196). One round of all uploads is FLOW_ROUND_BYTES. */
-uint64_t flow_turn_bytes(uint64_t uploads);
+/* While disks are the limit, uploads divide this much among them, and each sends its *turn* in a
+ * row, so that its chunks are adjacent on disk (R196). It is four windows, so a new upload waits
+ * for a bounded time however slow the disks are. 0: disks are not the limit. */
+uint32_t flow_round_bytes(const struct flow *flow);
 
 /* The window of one stream (R182): the chunks that it has submitted, sent or not. It is three times
  * what the stream moves in a round trip, so more than the server's window if the stream is alone.

@@ -2,7 +2,6 @@
 
 #include "base/bounds.h"
 #include "base/generic/u64.h"
-#include "client/core/flow.h"
 
 enum {
     CHUNK_BYTES_MIN = 64 * 1024,
@@ -27,11 +26,11 @@ void memory_init(struct memory *memory, uint64_t limit)
 uint32_t memory_chunk_bytes(const struct memory *memory)
 {
     uint64_t share = memory->limit / UPLOADS_PART / (memory->uploads + 1);
-    uint64_t round = memory->is_disk_bound ? FLOW_ROUND_BYTES : memory->pace_bytes;
+    uint64_t round = memory->round_bytes != 0 ? memory->round_bytes : memory->pace_bytes;
     uint64_t paced = u64_max(round / 2 / (memory->uploads + 1),
                              memory->has_met_full_link ? SLOW_CHUNK_BYTES : MANY_CHUNK_BYTES);
-    uint32_t bytes = memory->uploads < MANY_UPLOADS || memory->is_disk_bound ? BOUND_CHUNK_BYTES
-                                                                             : MANY_CHUNK_BYTES;
+    uint32_t bytes = memory->uploads < MANY_UPLOADS || memory->round_bytes != 0 ? BOUND_CHUNK_BYTES
+                                                                                : MANY_CHUNK_BYTES;
     while ((bytes > share || bytes > paced) && bytes > CHUNK_BYTES_MIN)
         bytes /= 2;
     return bytes;

@@ -13,7 +13,7 @@
  * Time limits the chunks of uploads too (R189), because every write waits behind those that are on
  * their way. The *pace* is what all uploads have stored in 600 ms, and one chunk of each has to fit
  * into half of it, down to 128 KiB. It falls only while a link is full: smaller chunks do not help
- * a disk or a CPU. While the commits of disks are the limit, a fixed round takes the place of the
+ * a disk or a CPU. While the commits of disks are the limit, their round takes the place of the
  * pace and of the rule for seven others, because a small chunk costs a seek at every later read
  * (R196).
  *
@@ -31,8 +31,8 @@ struct memory {
     uint64_t uploaded;      /* bytes of all chunks that were stored so far */
     uint64_t pace_bytes;
     bool has_met_full_link;
-    bool is_disk_bound; /* as the result of the latest chunk has said */
-    uint64_t downloads; /* bytes asked for or held */
+    uint64_t round_bytes; /* from the latest chunk's result; 0: disks are not the limit */
+    uint64_t downloads;   /* bytes asked for or held */
 };
 
 /* limit 0: none. */

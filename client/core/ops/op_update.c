@@ -278,7 +278,7 @@ void update_receive(struct cl_core *core, struct request *request,
     if (op->in.kind == CL_OP_STAGE) {
         const struct flow *flow = &request->peer->windows[WINDOW_CHUNKS_OUT].flow;
         result.round_trip_us = flow_round_trip_us(flow);
-        result.is_disk_bound = flow->limit == FLOW_DISK;
+        result.round_bytes = flow_round_bytes(flow);
     }
     op_end(core, op, &result, NULL);
 }

@@ -151,7 +151,8 @@ static bool continues_turn(const struct cl_core *core, const struct op *op, stru
                share.bytes * FIRST_TURN_CHUNKS <= BOUND_CHUNK_BYTES;
     case FLOW_DISK: /* R196 */
         return id128_equal(window->staging, op->in.upload) &&
-               window->turn_bytes + share.bytes <= flow_turn_bytes(core->uploads.count);
+               (window->turn_bytes + share.bytes) * core->uploads.count <=
+                   flow_round_bytes(&window->flow);
     }
     return false;
 }

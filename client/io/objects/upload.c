@@ -132,7 +132,7 @@ static void note_pace(const struct stage *stage, const struct cl_result *result)
     struct catena_client *client = stage->upload->client;
     uint64_t took_us = engine_now_us() - stage->mark.since_us;
     client->memory.uploaded += stage->length;
-    client->memory.is_disk_bound = result->is_disk_bound;
+    client->memory.round_bytes = result->round_bytes;
     memory_note_pace(&client->memory, client->memory.uploaded - stage->uploaded, took_us,
                      transport_behind_ago_us(client->transport) < took_us);
 }
@@ -253,9 +253,8 @@ static uint64_t window_bytes(const struct upload *upload)
 {
     const struct catena_client *client = upload->client;
     uint64_t bytes = flow_stream_bytes(&upload->flow, upload->chunk_bytes, client->window_bytes);
-    if (!client->memory.is_disk_bound)
-        return bytes;
-    return u64_max(bytes, u64_min(flow_turn_bytes(client->memory.uploads), client->window_bytes));
+    uint64_t turn_bytes = client->memory.round_bytes / client->memory.uploads;
+    return u64_max(bytes, u64_min(turn_bytes, client->window_bytes));
 }
 
 static bool has_room(const struct upload *upload)

@@ -86,9 +86,11 @@ START_TEST(a_slow_disk_gets_large_chunks_as_far_as_memory_allows)
     struct memory memory;
     memory_init(&memory, 512 * (uint64_t)MIB);
     store_a_mebibyte_a_second(&memory, false);
-    memory.is_disk_bound = true;
+    memory.round_bytes = 64 * (uint64_t)MIB;
     memory.uploads = 20;
     ck_assert_uint_eq(memory_chunk_bytes(&memory), MIB);
+    memory.round_bytes = 4 * (uint64_t)MIB; /* a disk that crawls */
+    ck_assert_uint_eq(memory_chunk_bytes(&memory), MIB / 4);
     memory.limit = 64 * (uint64_t)MIB;
     ck_assert_uint_eq(memory_chunk_bytes(&memory), MIB / 8);
 }

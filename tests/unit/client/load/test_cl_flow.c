@@ -229,6 +229,19 @@ START_TEST(many_clients_together_keep_the_commits_of_a_disk_short)
 }
 END_TEST
 
+/* 5 MB/s: a round of 64 MiB would keep a new upload waiting for 13 s. */
+START_TEST(a_round_at_a_crawling_disk_is_short)
+{
+    struct server server = {.now_us = SECOND, .disk_wait_us = 400000};
+    flow_init(&server.flow, MOST);
+    server.flow.window_bytes = FLOW_LEAST_BYTES;
+    (void)serve(&server, 8ULL * SECOND, 200000, 0);
+    ck_assert_int_eq(server.flow.limit, FLOW_DISK);
+    ck_assert_uint_lt(flow_round_bytes(&server.flow),
+                      16ULL * CHUNK); /* the window probes a third */
+}
+END_TEST
+
 /* 25 Mbit/s. The disk makes a commit for each chunk, and reports the time of three. */
 START_TEST(a_slow_link_in_front_of_a_hard_disk_has_a_short_line)
 {
@@ -240,7 +253,8 @@ START_TEST(a_slow_link_in_front_of_a_hard_disk_has_a_short_line)
 }
 END_TEST
 
-SUITE_MAIN("cl_flow", a_disk_spends_most_of_its_time_on_transfers,
+SUITE_MAIN("cl_flow", a_round_at_a_crawling_disk_is_short,
+           a_disk_spends_most_of_its_time_on_transfers,
            many_clients_together_keep_the_commits_of_a_disk_short,
            a_slow_link_in_front_of_a_hard_disk_has_a_short_line,
            single_late_answers_of_a_far_server_are_no_queue,

@@ -246,16 +246,21 @@ static void answer_from_disk(struct bench *b, const struct bench_sent *sent)
 
 START_TEST(at_a_disk_uploads_take_turns_of_many_chunks)
 {
-    enum { UPLOADS = 8, CHUNKS = 20, TURN = FLOW_ROUND_BYTES / UPLOADS / BOUND_CHUNK_BYTES };
+    enum {
+        UPLOADS = 8,
+        CHUNKS = 40,
+        RAMP = 40,
+        TURN = FLOW_ROUND_BYTES / UPLOADS / BOUND_CHUNK_BYTES
+    };
     struct bench *b = bench_new();
     for (uint32_t i = 0; i < UPLOADS * CHUNKS; i++)
         stage(b, 1 + (i % UPLOADS), i / UPLOADS);
     uint64_t upload = 0;
     unsigned turns = 0;
     unsigned run = 0;
-    for (unsigned i = 0; i < WINDOW + (UPLOADS * TURN); i++) {
+    for (unsigned i = 0; i < RAMP + (UPLOADS * TURN); i++) {
         struct bench_sent *sent = expect_sent(b, WIRE_STAGE);
-        turns += i >= WINDOW && upload_of(sent) != upload;
+        turns += i >= RAMP && upload_of(sent) != upload;
         run = upload_of(sent) == upload ? run + 1 : 1;
         ck_assert_uint_le(run, TURN);
         upload = upload_of(sent);
