@@ -10,6 +10,7 @@ void flow_init(struct flow *flow, uint64_t most_bytes)
         .usual_us = FLOW_USUAL_US,
         .window_bytes = most_bytes < FLOW_FIRST_BYTES ? most_bytes : FLOW_FIRST_BYTES,
         .shortest_us = UINT64_MAX,
+        .shortest_ever_us = UINT64_MAX,
         .next_shortest_us = UINT64_MAX,
     };
 }
@@ -21,6 +22,7 @@ bool flow_has_room(const struct flow *flow, uint64_t used, uint64_t bytes)
 
 static void learn(struct flow *flow, uint64_t now_us, uint64_t took_us)
 {
+    flow->shortest_ever_us = u64_min(flow->shortest_ever_us, took_us);
     flow->shortest_us = u64_min(flow->shortest_us, took_us);
     flow->next_shortest_us = u64_min(flow->next_shortest_us, took_us);
     if (now_us - flow->next_since_us < FLOW_MEMORY_US)
@@ -76,8 +78,10 @@ static void follow_link(struct flow *flow, uint64_t now_us, const struct flow_an
 static void follow_disk(struct flow *flow, uint64_t now_us, const struct flow_answer *answer)
 {
     uint64_t took_us = now_us - answer->sent_us;
-    if (took_us > answer->disk_wait_us) {
-        uint64_t excess_bytes = flow->window_bytes * (took_us - answer->disk_wait_us) / took_us;
+    /* A far server needs what its link needs. Under load, every recent time includes a commit. */
+    uint64_t late_us = u64_max(answer->disk_wait_us, 2 * flow->shortest_ever_us);
+    if (took_us > late_us) {
+        uint64_t excess_bytes = flow->window_bytes * (took_us - late_us) / took_us;
         shrink(flow, now_us, answer->sent_us, u64_max(excess_bytes, flow->window_bytes / 8));
         return;
     }
@@ -86,17 +90,19 @@ static void follow_disk(struct flow *flow, uint64_t now_us, const struct flow_an
         return;
     /* By the share of the wait that is unused. Steps even out the windows of several clients, but a
      * whole one is too much for a disk that crawls. */
-    uint64_t spare_us = u64_min(answer->disk_wait_us - took_us, took_us);
+    uint64_t spare_us = u64_min(late_us - took_us, took_us);
     uint64_t least = u64_min(step_bytes(flow, answer), answer->bytes / 4);
     resize(flow, flow->window_bytes + u64_max(answer->bytes * spare_us / (took_us + 1), least));
 }
 
-/* The disks set the limit if they explain most of the time, also that of the quickest chunk. */
+/* The disks set the limit if they explain most of the time, also that of the quickest chunk. On
+ * a shared slow link they have to explain all of it, since the rest is the other uploads' queue. */
 static enum flow_limit limit_of(const struct flow *flow, uint64_t took_us,
                                 const struct flow_answer *answer)
 {
     uint64_t disk_us = answer->disk_wait_us;
-    if (disk_us > flow->usual_us && disk_us > flow->shortest_us && took_us <= 2 * disk_us)
+    uint64_t explained_us = answer->shares_slow_link ? disk_us : 2 * disk_us;
+    if (disk_us > flow->usual_us && disk_us > flow->shortest_us && took_us <= explained_us)
         return FLOW_DISK;
     return answer->shares_slow_link ? FLOW_SHARED_LINK : FLOW_LINK;
 }

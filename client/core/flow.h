@@ -54,6 +54,7 @@ struct flow {
     enum flow_limit limit; /* as the last answer has shown it */
     uint64_t window_bytes;
     uint64_t shortest_us; /* that a chunk took lately; UINT64_MAX: nothing is known */
+    uint64_t shortest_ever_us;
     uint64_t next_shortest_us;
     uint64_t next_since_us;
     uint64_t shrunk_us;

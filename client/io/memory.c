@@ -26,7 +26,8 @@ void memory_init(struct memory *memory, uint64_t limit)
 uint32_t memory_chunk_bytes(const struct memory *memory)
 {
     uint64_t share = memory->limit / UPLOADS_PART / (memory->uploads + 1);
-    uint64_t round = memory->round_bytes != 0 ? memory->round_bytes : memory->pace_bytes;
+    bool follows_pace = memory->round_bytes == 0 || memory->has_met_full_link;
+    uint64_t round = follows_pace ? memory->pace_bytes : memory->round_bytes;
     uint64_t paced = u64_max(round / 2 / (memory->uploads + 1),
                              memory->has_met_full_link ? SLOW_CHUNK_BYTES : MANY_CHUNK_BYTES);
     uint32_t bytes = memory->uploads < MANY_UPLOADS || memory->round_bytes != 0 ? BOUND_CHUNK_BYTES

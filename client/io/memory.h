@@ -13,9 +13,9 @@
  * Time limits the chunks of uploads too (R189), because every write waits behind those that are on
  * their way. The *pace* is what all uploads have stored in 600 ms, and one chunk of each has to fit
  * into half of it, down to 128 KiB. It falls only while a link is full: smaller chunks do not help
- * a disk or a CPU. While the commits of disks are the limit, their round takes the place of the
- * pace and of the rule for seven others, because a small chunk costs a seek at every later read
- * (R196).
+ * a disk or a CPU. While the commits of disks are the limit, the rule for seven others does not
+ * apply, because a small chunk costs a seek at every later read. Their round then takes the place
+ * of the pace, unless a link was ever full (R196).
  *
  * Pure. Guarded by the client's mutex. */
 #ifndef CATENA_CLIENT_IO_MEMORY_H

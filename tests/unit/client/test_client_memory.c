@@ -89,6 +89,9 @@ START_TEST(a_slow_disk_gets_large_chunks_as_far_as_memory_allows)
     memory.round_bytes = 64 * (uint64_t)MIB;
     memory.uploads = 20;
     ck_assert_uint_eq(memory_chunk_bytes(&memory), MIB);
+    struct memory behind_link = memory;
+    store_a_mebibyte_a_second(&behind_link, true);
+    ck_assert_uint_eq(memory_chunk_bytes(&behind_link), MIB / 8);
     memory.round_bytes = 4 * (uint64_t)MIB; /* a disk that crawls */
     ck_assert_uint_eq(memory_chunk_bytes(&memory), MIB / 4);
     memory.limit = 64 * (uint64_t)MIB;

@@ -242,10 +242,34 @@ START_TEST(a_round_at_a_crawling_disk_is_short)
 }
 END_TEST
 
-/* 25 Mbit/s. The disk makes a commit for each chunk, and reports the time of three. */
+/* The link and one commit take almost as long as the disk wait for such small commits. */
+START_TEST(a_hard_disk_far_away_is_kept_busy)
+{
+    struct server server = {.now_us = SECOND, .disk_wait_us = 4ULL * (FIXED_US + TRANSFER_US)};
+    flow_init(&server.flow, MOST);
+    server.flow.window_bytes = FLOW_LEAST_BYTES;
+    (void)serve(&server, SECOND, TRANSFER_US, 105000 + FIXED_US);
+    ck_assert_uint_ge(server.flow.window_bytes, MOST);
+}
+END_TEST
+
+START_TEST(the_queue_of_a_shared_link_is_not_blamed_on_the_disk)
+{
+    struct flow flow;
+    flow_init(&flow, MOST);
+    answer(&flow, SECOND + 50000, SECOND, DISK_WAIT_US);
+    uint64_t before = flow.window_bytes;
+    const struct flow_answer shared = {
+        .sent_us = SECOND, .bytes = CHUNK, .disk_wait_us = DISK_WAIT_US, .shares_slow_link = true};
+    flow_answered(&flow, SECOND + 400000, &shared);
+    ck_assert_uint_eq(flow.window_bytes, before);
+}
+END_TEST
+
+/* 25 Mbit/s. The disk makes a commit for each chunk, and reports the time of four. */
 START_TEST(a_slow_link_in_front_of_a_hard_disk_has_a_short_line)
 {
-    struct server server = {.now_us = SECOND, .disk_wait_us = 3ULL * (FIXED_US + TRANSFER_US)};
+    struct server server = {.now_us = SECOND, .disk_wait_us = 4ULL * (FIXED_US + TRANSFER_US)};
     flow_init(&server.flow, MOST);
     (void)serve(&server, 8ULL * SECOND, 335000, FIXED_US);
     ck_assert_int_eq(server.flow.limit, FLOW_LINK);
@@ -253,8 +277,9 @@ START_TEST(a_slow_link_in_front_of_a_hard_disk_has_a_short_line)
 }
 END_TEST
 
-SUITE_MAIN("cl_flow", a_round_at_a_crawling_disk_is_short,
-           a_disk_spends_most_of_its_time_on_transfers,
+SUITE_MAIN("cl_flow", a_hard_disk_far_away_is_kept_busy,
+           the_queue_of_a_shared_link_is_not_blamed_on_the_disk,
+           a_round_at_a_crawling_disk_is_short, a_disk_spends_most_of_its_time_on_transfers,
            many_clients_together_keep_the_commits_of_a_disk_short,
            a_slow_link_in_front_of_a_hard_disk_has_a_short_line,
            single_late_answers_of_a_far_server_are_no_queue,
