@@ -154,7 +154,7 @@ static bool write_chain(struct cn_core *core, struct cn_chain *chain, struct kv_
     if (chain->is_reset_wanted)
         write_reset(chain, batch);
     uint64_t number = 0;
-    if (chain->role == CN_ROLE_JOINER && cn_target_has_range(core, chain)) {
+    while (chain->role == CN_ROLE_JOINER && cn_target_has_range(core, chain)) {
         number = cn_target_write(core, chain, batch);
         is_sync = true;
     }

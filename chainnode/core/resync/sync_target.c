@@ -471,6 +471,14 @@ void cn_recv_sync_items(struct cn_core *core, const struct cn_event *event)
     target->is_queued[slot] = true;
 }
 
+/* A range is compared with the records on disk, so it waits until the one before it is stored.
+ * Ranges of chunks touch only their own keys, and may share a commit (D228). */
+static bool waits_for_store(const struct cn_target *target)
+{
+    bool is_in_chunks = !target->is_catching_up && cn_sync_family(target->step) == CN_FAMILY_CHUNKS;
+    return target->is_range_in_flight && (!is_in_chunks || target->is_different);
+}
+
 /* With the reserve of space reached, ranges stay where they are: the source's window ends, and goes
  * on by itself when there is space again. */
 bool cn_target_has_range(const struct cn_core *core, const struct cn_chain *chain)
@@ -479,7 +487,7 @@ bool cn_target_has_range(const struct cn_core *core, const struct cn_chain *chai
     unsigned slot = (unsigned)((target->received + 1) % CN_SYNC_WINDOW);
     return target->state == CN_TARGET_COPYING && target->is_queued[slot] &&
            !target->queue[slot].is_asked && (!core->is_full || target->only_deletes) &&
-           !target->is_unreadable && !target->is_range_in_flight &&
+           !target->is_unreadable && !waits_for_store(target) &&
            chain->apply_emitted == chain->settled.lsn;
 }
 
@@ -526,7 +534,7 @@ uint64_t cn_target_write(struct cn_core *core, struct cn_chain *chain, struct kv
 void cn_target_range_stored(struct cn_core *core, struct cn_chain *chain, uint64_t number)
 {
     struct cn_target *target = &chain->target;
-    target->is_range_in_flight = false;
+    target->is_range_in_flight = number < target->received;
     if (target->is_unreadable)
         return;
     target->durable = number;

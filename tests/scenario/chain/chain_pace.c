@@ -119,5 +119,52 @@ START_TEST(a_node_with_clients_has_one_range_in_flight)
 }
 END_TEST
 
+static uint64_t first_of_chunks;
+
+static bool hold_at_chunks(struct world *world, const struct world_message *message, void *context)
+{
+    const struct wire_sync_items *items = &message->message.u.sync_items;
+    if (message->message.type == WIRE_SYNC_ITEMS && items->family == CN_FAMILY_CHUNKS &&
+        first_of_chunks == 0) {
+        first_of_chunks = items->number;
+        world->nodes[2].are_stores_held = true;
+    }
+    return count(world, message, context);
+}
+
+START_TEST(chunks_that_arrive_during_a_commit_share_the_next_one)
+{
+    enum { CHUNKS = 12, CHUNK_BYTES = 300000, WINDOW = 4 };
+    static char chunk[CHUNK_BYTES + 1];
+    struct world *world = filled(0);
+    memset(chunk, 'c', CHUNK_BYTES);
+    for (uint32_t i = 0; i < CHUNKS; i++) {
+        world_stage(world, 0, "large", 7, i, chunk);
+        world_run(world);
+    }
+    world_publish(world, 0, "large", 7, CHUNKS, CHUNK_BYTES, (uint64_t)CHUNKS * CHUNK_BYTES);
+    world_advance(world, 300000);
+    world->nodes[2].are_stores_late = true;
+    first_of_chunks = 0;
+    world_row_push(world, 1, "1", 2);
+    world_run(world);
+    world->filter = hold_at_chunks;
+    world_row_push(world, 0, "1", 2);
+    world_run(world);
+    ck_assert_uint_ne(first_of_chunks, 0);
+    unsigned commits = 0;
+    for (; newest_range[0] < first_of_chunks + CHUNKS - 1; commits++) {
+        world_complete_store(world, 2);
+        world_run(world);
+    }
+    ck_assert_uint_lt(commits, CHUNKS - WINDOW);
+    world->nodes[2].are_stores_held = false;
+    world_advance(world, 500000);
+    expect_synced(world);
+    world_free(world);
+}
+END_TEST
+
 SUITE_MAIN("chain_pace", the_chains_of_a_node_share_the_rate_and_take_turns,
-           a_new_rate_applies_to_a_resync_that_waits, a_node_with_clients_has_one_range_in_flight)
+           a_new_rate_applies_to_a_resync_that_waits, a_node_with_clients_has_one_range_in_flight,
+           chunks_that_arrive_during_a_commit_share_the_next_one)
