@@ -12,6 +12,7 @@
 #define BOUND_INLINE_BYTES 65536u   /* larger values are chunked */
 #define BOUND_CHUNK_BYTES 1048576u  /* one chunk */
 #define BOUND_CHUNKS 16777216u      /* per object: 16 TiB at the full chunk size */
+#define BOUND_RUN_CHUNKS 32u        /* that a node reads from its disk in one run */
 #define BOUND_LIST_ITEMS 1000u      /* per list reply */
 #define BOUND_PARTS 10000u          /* of a multipart upload; numbers 1 to this */
 #define BOUND_PART_META_BYTES 64u   /* client metadata with each part */

@@ -348,7 +348,8 @@ static inline bool origin_is_none(struct origin a)
     F(U32, length, 0)           /* not 0: the blocks that cover these bytes are enough (R67) */    \
     F(BOOL, knows_blocks, 0)    /* the record at a place may have a block table */                 \
     F(BOOL, knows_stubs, 0)     /* the answer may be `coded` (R103) */                             \
-    F(BOOL, wants_addresses, 0) /* with the addresses of the holders */
+    F(BOOL, wants_addresses, 0) /* with the addresses of the holders */                            \
+    F(U32, following, 0) /* a hint: the client will ask for this many next chunks too (D227) */
 
 /* Where the record of a chunk (wire/chunk_blocks.h) or of a fragment lies, and what to ask for
  * otherwise. */

@@ -108,6 +108,10 @@ struct kv kv_store_interface(struct kv_store *store);
  * is wrong. It waits until the value is in the page cache. For any thread. */
 bool kv_store_place(struct kv_store *store, unsigned family, struct slice key,
                     struct value_place *ret_place);
+/* Starts to load the values of at most BOUND_RUN_CHUNKS keys of one length into the page cache,
+ * unless it has the first one (D227). It stops at a key without such a value. For any thread. */
+void kv_store_request_run(struct kv_store *store, unsigned family, const struct slice *keys,
+                          size_t count);
 /* Reads `length` bytes of such a value, or fewer at its end. The caller owns them and must verify
  * them: the store does not. NULL: there are none, or as false above. For any thread. */
 struct buf *kv_store_read_part(struct kv_store *store, unsigned family, struct slice key,

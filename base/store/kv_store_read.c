@@ -95,6 +95,14 @@ bool kv_store_place(struct kv_store *store, unsigned family, struct slice key,
            kv_values_place(store->values, family, key, ret_place);
 }
 
+void kv_store_request_run(struct kv_store *store, unsigned family, const struct slice *keys,
+                          size_t count)
+{
+    PRE(family < store->family_count);
+    if (kv_values_has(store->values, family))
+        kv_values_request_run(store->values, family, keys, count);
+}
+
 /* With a view: of it, and what is read does not push anything out of the cache. Without values:
  * it returns heads. */
 static struct kv_iterator *iterate(const struct kv_store_reads *reads, unsigned family,

@@ -33,6 +33,8 @@ struct chunk_reader {
     uint32_t first;
     uint32_t count;
     uint64_t since_us[THREADS_MAX]; /* a thread waits for the disk since then; 0: it does not */
+    const struct id128
+        *runs[THREADS_MAX]; /* the upload of which a thread requests a run, or NULL */
     uint32_t threads_started;
     bool is_stopping;
     struct chunk_reader_stats stats;
@@ -166,7 +168,37 @@ static void serve_fragment(struct chunk_reader *reader, uint32_t thread,
         options->fragment_corrupt(options->context, &name, err);
 }
 
-/* With the mutex. The oldest request whose connection has room; the others keep their order. */
+/* With the mutex, which it releases meanwhile. */
+static void request_run(struct chunk_reader *reader, uint32_t thread,
+                        const struct wire_chunk_get *get)
+{
+    uint8_t bytes[BOUND_RUN_CHUNKS][CN_CHUNK_KEY_BYTES];
+    struct slice keys[BOUND_RUN_CHUNKS];
+    reader->runs[thread] = &get->upload;
+    reader->since_us[thread] = clock_monotonic_us();
+    (void)pthread_mutex_unlock(&reader->mutex);
+    uint32_t count = 0;
+    for (; count <= get->following && count < BOUND_RUN_CHUNKS; count++) {
+        cn_chunk_key(get->chain, get->upload, get->index + count, bytes[count]);
+        keys[count] = slice_of(bytes[count], CN_CHUNK_KEY_BYTES);
+    }
+    reader->options.request_run(reader->options.context, keys, count);
+    (void)pthread_mutex_lock(&reader->mutex);
+    reader->runs[thread] = NULL;
+    if (reader->count > 0)
+        (void)pthread_cond_broadcast(&reader->changed);
+}
+
+/* With the mutex. A read that overtook the run of its chunk would cost the disk two seeks. */
+static bool awaits_run(const struct chunk_reader *reader, const struct request *request)
+{
+    for (uint32_t i = 0; i < reader->threads_started && !request->is_fragment; i++)
+        if (reader->runs[i] != NULL && id128_equal(*reader->runs[i], request->get.upload))
+            return true;
+    return false;
+}
+
+/* With the mutex. The oldest request that need not wait; the others keep their order. */
 static bool take_ready(struct chunk_reader *reader, struct request *ret_request)
 {
     uint32_t places = reader->options.queue_max;
@@ -180,6 +212,8 @@ static bool take_ready(struct chunk_reader *reader, struct request *ret_request)
             reader->ring[(reader->first + i) % places].since_us = 0;
             continue;
         }
+        if (awaits_run(reader, &request))
+            continue;
         for (uint32_t j = i; j > 0; j--)
             reader->ring[(reader->first + j) % places] =
                 reader->ring[(reader->first + j - 1) % places];
@@ -216,6 +250,8 @@ static void *reader_run(void *argument)
         bool is_late = request.since_us != 0 &&
                        clock_monotonic_us() - request.since_us > reader->options.wait_us_max;
         reader->stats.busy += is_late ? 1 : 0;
+        if (!is_late && !request.is_fragment && request.get.following > 0)
+            request_run(reader, thread, &request.get);
         (void)pthread_mutex_unlock(&reader->mutex);
         if (is_late)
             refuse(reader, &request, ERR_BUSY);

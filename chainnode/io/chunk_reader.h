@@ -9,6 +9,7 @@
  * slowly leaves them on the disk, not in memory.
  *
  * A client that can read the file itself gets the chunk's place, and checks it itself (D53).
+ * The chunks that a request announces are loaded together with its own, in one run (D227).
  *
  * Threads: submit from the loop; `reply` and `corrupt` are called on the readers' threads. */
 #ifndef CATENA_CHAINNODE_IO_CHUNK_READER_H
@@ -41,6 +42,8 @@ struct chunk_reader_options {
     /* Who names this `host_user` is told where a chunk lies, if this finds it; 0: nobody. */
     bool (*place)(void *context, struct slice key, struct value_place *ret_place);
     uint64_t host_user;
+    /* Starts to load these chunks into the page cache. */
+    void (*request_run)(void *context, const struct slice *keys, size_t count);
     /* The chunk is coded. The owner answers, because only the core knows the holders. */
     void (*coded)(void *context, uint64_t conn, const struct wire_chunk_get *request);
     /* A fragment could not be read or verified, and the client has been refused. */

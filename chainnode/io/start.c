@@ -235,6 +235,12 @@ static bool chunk_place(void *context, struct slice key, struct value_place *ret
     return kv_store_place(worker->store, CN_FAMILY_CHUNKS, key, ret_place);
 }
 
+static void chunk_run(void *context, const struct slice *keys, size_t count)
+{
+    struct worker *worker = context;
+    kv_store_request_run(worker->store, CN_FAMILY_CHUNKS, keys, count);
+}
+
 static bool chunk_corrupt(void *context, uint64_t conn, const struct wire_chunk_get *request,
                           enum err err)
 {
@@ -550,6 +556,7 @@ static void start_threads(struct worker *worker)
         .fragment_corrupt = node_fragment_is_corrupt,
         .read_part = chunk_part,
         .place = chunk_place,
+        .request_run = chunk_run,
         .host_user = host_user_id(),
         .context = worker,
         .threads = node->settings->readers,

@@ -141,6 +141,7 @@ struct cl_submit {
     uint32_t chunk_bytes;
     uint32_t index;
     struct wire_chunk_range range; /* CHUNK: the payload has at least these bytes; length 0: all */
+    uint32_t following;            /* CHUNK: this many next chunks will be asked for too */
     struct wire_selection selection; /* GET: the parts of a manifest that are wanted; zero: all */
     uint32_t chain;
     enum wire_put_step step;

@@ -107,6 +107,9 @@ bool kv_values_claim(struct kv_values *values, uint64_t bytes);
 /* As kv_store_place. */
 bool kv_values_place(struct kv_values *values, unsigned family, struct slice key,
                      struct value_place *ret_place);
+/* As kv_store_request_run. */
+void kv_values_request_run(struct kv_values *values, unsigned family, const struct slice *keys,
+                           size_t count);
 /* As kv_store_read_part. */
 struct buf *kv_values_read_part(struct kv_values *values, unsigned family, struct slice key,
                                 uint32_t offset, uint32_t length);

@@ -1,4 +1,6 @@
 /* Reading values through the records that point to them. */
+#include "base/bounds.h"
+#include "base/contract.h"
 #include "base/store/value_layer/kv_values_internal.h"
 
 bool kv_values_has(const struct kv_values *values, unsigned family)
@@ -126,6 +128,26 @@ bool kv_values_place(struct kv_values *values, unsigned family, struct slice key
     struct value_pointer pointer;
     return kv_values_look_up(values, family, key, &is_pointer, &pointer) == ERR_OK && is_pointer &&
            value_log_place(values->log, &pointer, key.length, ret_place);
+}
+
+void kv_values_request_run(struct kv_values *values, unsigned family, const struct slice *keys,
+                           size_t count)
+{
+    struct value_pointer pointers[BOUND_RUN_CHUNKS];
+    struct value_reader reader;
+    PRE(count <= BOUND_RUN_CHUNKS);
+    value_log_enter(values->log, &reader);
+    size_t found = 0;
+    for (; found < count; found++) {
+        bool is_pointer = false;
+        if (kv_values_look_up(values, family, keys[found], &is_pointer, &pointers[found]) !=
+                ERR_OK ||
+            !is_pointer || (found == 0 && value_log_is_cached(values->log, pointers, keys->length)))
+            break;
+    }
+    if (found > 0)
+        value_log_request_run(values->log, pointers, found, keys->length);
+    value_log_leave(values->log, &reader);
 }
 
 bool kv_values_points(const struct kv_values *values, unsigned family, struct slice key,

@@ -29,6 +29,7 @@ void disk_meter_add(struct disk_meter *meter, uint64_t begun_us, uint64_t ended_
 {
     if (ended_us - begun_us < CACHED_US)
         return;
+    bytes += atomic_exchange(&meter->requested_bytes, 0);
     uint64_t credit_us =
         smaller(ended_us - begun_us, SEEK_US + bytes / BUSY_SHARE / BUSY_BYTES_PER_US);
     uint64_t before_us = atomic_load(&meter->paid_us);
@@ -39,6 +40,11 @@ void disk_meter_add(struct disk_meter *meter, uint64_t begun_us, uint64_t ended_
     } while (!atomic_compare_exchange_weak(&meter->paid_us, &before_us, paid_us));
     if (paid_us >= ended_us)
         atomic_store(&meter->busy_us, ended_us);
+}
+
+void disk_meter_requested(struct disk_meter *meter, uint64_t bytes)
+{
+    atomic_fetch_add(&meter->requested_bytes, bytes);
 }
 
 void disk_meter_written(struct disk_meter *meter, uint64_t now_us, uint64_t total_bytes,

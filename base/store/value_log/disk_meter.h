@@ -20,6 +20,7 @@ struct disk_meter {
     _Atomic uint64_t paid_us; /* the credits so far cover the time until then */
     _Atomic uint64_t busy_us; /* when an access last ended on a busy disk; 0: never */
     _Atomic uint64_t owed_us; /* it may need until then for what was written; 0: never did */
+    _Atomic uint64_t requested_bytes; /* not yet credited to an access */
 
     /* Only for disk_meter_written. */
     uint64_t sampled_us;
@@ -30,6 +31,10 @@ struct disk_meter {
 
 /* A read or a sync of that many bytes has succeeded. */
 void disk_meter_add(struct disk_meter *meter, uint64_t begun_us, uint64_t ended_us, uint64_t bytes);
+
+/* The disk was asked for that many bytes, for which nobody waits yet. The next access that has
+ * waited is credited with them too, because they may have been ahead of it. */
+void disk_meter_requested(struct disk_meter *meter, uint64_t bytes);
 
 /* Several times a second, by one thread at a time. `total_bytes`: all that the process has written
  * to files so far. `has_caught_up`: a sync has just ended, and syncs have been quick. */

@@ -247,6 +247,13 @@ enum err value_log_read_part(struct value_log *log, const struct value_pointer *
 /* As value_log_read, but only brings the value into the page cache, and ignores errors. */
 void value_log_prefetch(struct value_log *log, const struct value_pointer *pointer,
                         size_t key_length);
+/* Whether the page cache has the value. True also if that cannot be told. */
+bool value_log_is_cached(struct value_log *log, const struct value_pointer *pointer,
+                         size_t key_length);
+/* Asks the kernel to read these records, and nothing between them, without waiting for them. It
+ * stops after eight stretches of adjacent ones, and ignores errors. */
+void value_log_request_run(struct value_log *log, const struct value_pointer *pointers,
+                           size_t count, size_t key_length);
 /* As kv_ops.walk_log. The caller need not be inside. */
 bool value_log_walk_keys(const struct value_log *log, struct kv_log_walk *walk);
 /* The load on the log's disk. Valid until the log is closed. */

@@ -130,6 +130,8 @@ struct value_log {
 
     struct collection collection;
 
+    pthread_mutex_t run_mutex; /* keeps the reads of two runs apart; taken before `mutex` */
+
     pthread_mutex_t mutex;
     struct list_node readers; /* struct value_reader, oldest first */
     uint64_t last_ticket;

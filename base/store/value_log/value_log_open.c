@@ -72,6 +72,7 @@ static struct value_log *log_new(const struct value_log_options *options)
     for (unsigned i = 0; i < log->file_count; i++)
         log->files[i].fd = -1;
     int failed = pthread_mutex_init(&log->mutex, NULL);
+    failed |= pthread_mutex_init(&log->run_mutex, NULL);
     PRE(failed == 0);
     return log;
 }
@@ -197,6 +198,7 @@ void value_log_close(struct value_log *log)
         if (log->files[i].fd >= 0)
             close(log->files[i].fd);
     (void)pthread_mutex_destroy(&log->mutex);
+    (void)pthread_mutex_destroy(&log->run_mutex);
     mem_free(log->files);
     mem_free(log->collection.walk.window);
     mem_free(log->directory);

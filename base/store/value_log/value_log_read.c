@@ -13,6 +13,11 @@
 #include "base/system/disk_read.h"
 #include "base/text.h"
 
+enum {
+    RUN_STRETCHES_MAX = 8,     /* each may cost a seek, for which other readers wait */
+    ADVICE_BYTES = 128 * 1024, /* the kernel cuts advice to a disk's readahead: this by default */
+};
+
 /* ---- readers ---- */
 
 void value_log_enter(struct value_log *log, struct value_reader *reader)
@@ -272,6 +277,49 @@ void value_log_prefetch(struct value_log *log, const struct value_pointer *point
     (void)segment_read(log, pointer->segment, pointer->offset + RECORD_HEADER_BYTES + key_length,
                        value->data, value->length);
     buf_unref(value);
+}
+
+bool value_log_is_cached(struct value_log *log, const struct value_pointer *pointer,
+                         size_t key_length)
+{
+    struct segment_file *place = NULL;
+    int fd = -1;
+    if (file_take(log, pointer->segment, &fd, &place) != ERR_OK)
+        return true;
+    bool lacks =
+        lacks_pages(fd, pointer->offset + RECORD_HEADER_BYTES + key_length, pointer->length);
+    file_return(log, fd, place);
+    return !lacks;
+}
+
+static void request_stretch(struct value_log *log, uint64_t id, uint64_t begin, uint64_t end)
+{
+    struct segment_file *place = NULL;
+    int fd = -1;
+    if (file_take(log, id, &fd, &place) != ERR_OK)
+        return;
+    for (uint64_t at = begin; at < end;) {
+        uint64_t next = at - (at % ADVICE_BYTES) + ADVICE_BYTES;
+        next = next < end ? next : end;
+        (void)posix_fadvise(fd, (off_t)at, (off_t)(next - at), POSIX_FADV_WILLNEED);
+        at = next;
+    }
+    file_return(log, fd, place);
+    disk_meter_requested(&log->meter, end - begin);
+}
+
+void value_log_request_run(struct value_log *log, const struct value_pointer *pointers,
+                           size_t count, size_t key_length)
+{
+    (void)pthread_mutex_lock(&log->run_mutex);
+    for (size_t i = 0, stretches = 0; i < count && stretches < RUN_STRETCHES_MAX; stretches++) {
+        const struct value_pointer *first = &pointers[i];
+        uint64_t end = first->offset;
+        for (; i < count && pointers[i].segment == first->segment && pointers[i].offset == end; i++)
+            end += RECORD_HEADER_BYTES + key_length + pointers[i].length;
+        request_stretch(log, first->segment, first->offset, end);
+    }
+    (void)pthread_mutex_unlock(&log->run_mutex);
 }
 
 struct disk_meter *value_log_meter(struct value_log *log)

@@ -29,6 +29,7 @@ void get_fill(struct cl_core *core, struct op *op, const struct cl_row *row,
             .knows_blocks = true,
             .knows_stubs = true,
             .wants_addresses = op->stripe != NULL,
+            .following = op->in.following,
         };
         return;
     }

@@ -37,6 +37,7 @@ enum {
     WINDOW_CHUNKS_MAX = 1024,
     UNHELD_BYTES_MAX = 1 << 20, /* so little fits any window, and the socket of a slow client */
     WINDOW_GROWN_CHUNKS = 64,   /* 1 MiB of them; each is an operation, of which a client has few */
+    RUN_BYTES = 8 << 20,        /* a hard disk reads them in six times the time of a seek */
     MEMORY_PATIENCE_US = 3000000, /* who holds a chunk that long may be waiting for this one */
 };
 
@@ -64,7 +65,8 @@ struct download {
     uint64_t current_offset;     /* of its first byte */
     uint32_t ask_piece;          /* the next chunk to ask for */
     uint32_t ask_index;
-    uint32_t window; /* chunks */
+    uint64_t run_end; /* the node was told of the chunks before this number (D227) */
+    uint32_t window;  /* chunks */
     bool has_all_pieces;
     bool is_corrupt;
     bool uses_no_slot;
@@ -114,6 +116,7 @@ static void ask_from_here(struct download *download)
 {
     download->ask_piece = download->at;
     download->ask_index = 0;
+    download->run_end = 0;
     if (download->at == download->pieces_count)
         return;
     const struct piece *piece = &download->pieces[download->at];
@@ -376,6 +379,23 @@ static struct wire_chunk_range range_of(const struct download *download, const s
     return (struct wire_chunk_range){.offset = (uint32_t)from, .length = (uint32_t)(to - from)};
 }
 
+/* If the next chunk to ask for begins a run: the number of chunks after it in that run. A run has
+ * only chunks that the download needs whole. */
+static uint32_t begin_run(struct download *download, const struct piece *piece)
+{
+    uint32_t first = download->ask_index;
+    if (piece->first + first < download->run_end)
+        return 0;
+    uint32_t count = 0;
+    while (count < BOUND_RUN_CHUNKS && count < RUN_BYTES / piece->chunk_bytes &&
+           first + count < piece_chunks(piece) &&
+           piece->begin + (uint64_t)(first + count) * piece->chunk_bytes < download->end &&
+           range_of(download, piece, first + count).length == 0)
+        count++;
+    download->run_end = piece->first + first + count;
+    return count > 0 ? count - 1 : 0;
+}
+
 static void ask(struct download *download, const struct piece *piece, struct fetch **slot)
 {
     struct fetch *fetch = mem_calloc(1, sizeof *fetch);
@@ -389,6 +409,7 @@ static void ask(struct download *download, const struct piece *piece, struct fet
         .upload = piece->upload,
         .index = download->ask_index,
         .range = range_of(download, piece, download->ask_index),
+        .following = begin_run(download, piece),
         .size = piece_chunk_length(piece, download->ask_index),
         .deadline_us = deadline_after(download->client, download->timeout_ms),
     };

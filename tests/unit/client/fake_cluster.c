@@ -408,6 +408,10 @@ static void recv_get(struct fake_cluster *c, uint64_t conn, const struct wire_ge
 
 static void recv_chunk_get(struct fake_cluster *c, uint64_t conn, const struct wire_chunk_get *get)
 {
+    if (get->following > 0 && get->index + get->following < 32) {
+        c->knobs.runs++;
+        c->knobs.run_chunks |= ((2u << get->following) - 1) << get->index;
+    }
     struct staged *upload = fake_staged(c, get->upload);
     if (upload == NULL || get->index >= upload->count || fake_take(&c->knobs.lost_chunks)) {
         fake_refuse(c, conn, get->request, ERR_UPLOAD_GONE);

@@ -26,6 +26,8 @@ struct fake_knobs {
     /* what happened */
     atomic_uint stages;
     atomic_uint aborts;
+    atomic_uint runs;       /* CHUNK_GETs that announce further chunks */
+    atomic_uint run_chunks; /* a bit for each index below 32 that was in such a run */
 };
 
 struct fake_cluster;

@@ -81,6 +81,31 @@ START_TEST(values_of_every_size_come_back)
 }
 END_TEST
 
+START_TEST(a_get_announces_the_chunks_that_it_needs_whole_in_runs)
+{
+    enum { MIB = 1 << 20, SIZE = 12 * MIB - 5 };
+    static const struct {
+        uint64_t offset, length;
+        unsigned runs, chunks;
+    } cases[] = {{0, UINT64_MAX, 2, 0xfff},    {MIB, MIB, 0, 0},       {MIB, 3 * MIB, 1, 0x00e},
+                 {MIB + 1, 3 * MIB, 1, 0x00c}, {5, 9 * MIB, 1, 0x1fe}, {5, MIB, 0, 0}};
+    uint8_t *bytes = pattern(SIZE);
+    ck_assert_int_eq(put("film", bytes, SIZE, NULL), CATENA_OK);
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        void *got;
+        size_t length;
+        knobs->runs = knobs->run_chunks = 0;
+        ck_assert_int_eq(catena_get_range(client, "photos", "film", 4, cases[i].offset,
+                                          cases[i].length, NULL, &got, &length, NULL),
+                         CATENA_OK);
+        ck_assert_uint_eq(knobs->runs, cases[i].runs);
+        ck_assert_uint_eq(knobs->run_chunks, cases[i].chunks);
+        free(got);
+    }
+    free(bytes);
+}
+END_TEST
+
 START_TEST(ranges_are_cut_at_the_end)
 {
     uint8_t *bytes = pattern(3000000);
@@ -515,6 +540,7 @@ int main(void)
     const TTest *const tests[] = {
         values_of_every_size_come_back,
         ranges_are_cut_at_the_end,
+        a_get_announces_the_chunks_that_it_needs_whole_in_runs,
         a_stream_shows_nothing_before_its_commit,
         a_small_stream_is_one_put,
         an_aborted_stream_leaves_nothing,

@@ -44,6 +44,21 @@ START_TEST(a_busy_disk_that_stops_is_stalled_a_second_later)
 }
 END_TEST
 
+START_TEST(a_wait_behind_a_run_of_reads_is_no_stall)
+{
+    work(800000, 1 << 20);
+    for (int i = 0; i < 5; i++, now_us += 800000) {
+        disk_meter_requested(&meter, 8 << 20);
+        disk_meter_add(&meter, now_us, now_us + 10, 1 << 20);
+        disk_meter_add(&meter, now_us, now_us + 800000, 1 << 20);
+    }
+    expect_report(3000, 400, false);
+    for (int i = 0; i < 5; i++, now_us += 800000)
+        disk_meter_add(&meter, now_us, now_us + 800000, 1 << 20);
+    expect_report(3000, 3000, true);
+}
+END_TEST
+
 START_TEST(a_disk_that_crawls_is_not_busy)
 {
     work(500000, 1 << 20);
@@ -101,6 +116,7 @@ END_TEST
 
 SUITE_MAIN("disk_meter", a_disk_that_seeks_or_streams_is_late_but_not_stalled,
            a_busy_disk_that_stops_is_stalled_a_second_later, a_disk_that_crawls_is_not_busy,
-           reads_from_the_page_cache_excuse_nothing, a_busy_disk_does_not_hide_a_hung_one_for_ever,
+           a_wait_behind_a_run_of_reads_is_no_stall, reads_from_the_page_cache_excuse_nothing,
+           a_busy_disk_does_not_hide_a_hung_one_for_ever,
            a_large_write_gets_the_time_that_a_slow_disk_needs,
            a_fast_disk_that_stops_under_load_is_soon_stalled)

@@ -25,6 +25,9 @@ struct fake {
     uint32_t reply_count;
     uint32_t corrupt_count;
     uint64_t full_conn;
+    bool is_run_held;
+    uint32_t run_first;
+    size_t run_count;
 };
 
 static struct fake fake;
@@ -105,6 +108,19 @@ static bool fake_place(void *context, struct slice key, struct value_place *ret_
     return true;
 }
 
+static void fake_request_run(void *context, const struct slice *keys, size_t count)
+{
+    struct fake *f = context;
+    (void)pthread_mutex_lock(&f->mutex);
+    f->run_first = bytes_get_u32(keys[0].data + CN_CHUNK_KEY_BYTES - 4);
+    f->run_count = count;
+    ck_assert_uint_eq(bytes_get_u32(keys[count - 1].data + CN_CHUNK_KEY_BYTES - 4),
+                      f->run_first + count - 1);
+    while (f->is_run_held)
+        (void)pthread_cond_wait(&f->changed, &f->mutex);
+    (void)pthread_mutex_unlock(&f->mutex);
+}
+
 static void start_with(uint32_t threads, uint32_t queue_max)
 {
     const struct chunk_reader_options options = {
@@ -113,6 +129,7 @@ static void start_with(uint32_t threads, uint32_t queue_max)
         .is_full = fake_is_full,
         .corrupt = fake_corrupt,
         .place = fake_place,
+        .request_run = fake_request_run,
         .host_user = 77,
         .context = &fake,
         .threads = threads,
@@ -187,6 +204,27 @@ START_TEST(chunks_for_a_full_connection_wait_and_keep_nobody)
     wait_for_replies(6);
     ck_assert_uint_eq(chunk_reader_stats(reader).served, 6);
     ck_assert_uint_eq(fake.conns[5], 5);
+}
+END_TEST
+
+START_TEST(only_the_chunks_of_its_upload_wait_while_a_run_is_requested)
+{
+    const struct wire_chunk_get first = {
+        .request = 1, .chain = CHAIN, .upload = {11, 22}, .index = 3, .following = UINT32_MAX};
+    const struct wire_chunk_get other = {.request = 3, .chain = CHAIN, .upload = {11, 23}};
+    fake.is_run_held = true;
+    ck_assert(chunk_reader_submit(reader, 9, &first));
+    ck_assert(ask(9, 2, CHAIN, 4));
+    ck_assert(chunk_reader_submit(reader, 9, &other));
+    wait_for_replies(1);
+    (void)pthread_mutex_lock(&fake.mutex);
+    ck_assert_uint_eq(fake.replies[0].u.refused.request, 3);
+    fake.is_run_held = false;
+    (void)pthread_cond_broadcast(&fake.changed);
+    (void)pthread_mutex_unlock(&fake.mutex);
+    wait_for_replies(3);
+    ck_assert_uint_eq(fake.run_first, 3);
+    ck_assert_uint_eq(fake.run_count, BOUND_RUN_CHUNKS);
 }
 END_TEST
 
@@ -362,6 +400,7 @@ int main(void)
     tcase_add_test(tcase, a_row_too_short_for_a_checksum_is_corrupt);
     tcase_add_test(tcase, only_a_client_that_knows_block_tables_reads_directly);
     tcase_add_test(tcase, the_place_of_a_fragment_says_what_to_ask_for_otherwise);
+    tcase_add_test(tcase, only_the_chunks_of_its_upload_wait_while_a_run_is_requested);
     tcase_add_test(tcase, a_missing_chunk_is_gone);
     tcase_add_test(tcase, another_chain_has_other_chunks);
     tcase_add_test(tcase, a_read_error_is_told_and_counted);

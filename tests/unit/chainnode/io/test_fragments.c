@@ -2,7 +2,9 @@
  */
 #include <fcntl.h>
 #include <glob.h>
+#include <sched.h>
 #include <sys/mman.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "base/contract.h"
@@ -273,6 +275,54 @@ START_TEST(a_value_is_in_the_page_cache_when_its_place_is_told)
 }
 END_TEST
 
+/* Of the pages that hold nothing but the value. */
+static size_t missing_pages(const struct value_place *place)
+{
+    unsigned char is_there[LARGE / 4096] = {0};
+    size_t page_bytes = (size_t)sysconf(_SC_PAGESIZE);
+    size_t first = (place->offset / page_bytes) + 1;
+    size_t count = ((place->offset + place->length) / page_bytes) - first;
+    int fd = open(place->file, O_RDONLY | O_CLOEXEC);
+    void *map =
+        mmap(NULL, count * page_bytes, PROT_READ, MAP_SHARED, fd, (off_t)(first * page_bytes));
+    ck_assert(map != MAP_FAILED && mincore(map, count * page_bytes, is_there) == 0);
+    (void)munmap(map, count * page_bytes);
+    (void)close(fd);
+    size_t missing = 0;
+    for (size_t page = 0; page < count; page++)
+        missing += (is_there[page] & 1U) == 0;
+    return missing;
+}
+
+START_TEST(a_run_loads_its_chunks_and_nothing_between_them)
+{
+    enum { CHUNKS = 5, LEFT_OUT = 2 };
+    uint8_t keys[CHUNKS][CN_CHUNK_KEY_BYTES];
+    struct slice run[CHUNKS];
+    static struct value_place places[CHUNKS];
+    size_t count = 0;
+    open_store();
+    for (uint32_t i = 0; i < CHUNKS; i++) {
+        cn_work_free(encode(usual, i, LARGE));
+        memcpy(keys[i], chunk_key, sizeof chunk_key);
+        run[count] = slice_of(keys[i], sizeof chunk_key);
+        ck_assert(kv_store_place(store, CN_FAMILY_CHUNKS, run[count], &places[i]));
+        count += i != LEFT_OUT;
+    }
+    int fd = open(places[0].file, O_RDONLY | O_CLOEXEC);
+    ck_assert(fdatasync(fd) == 0 && posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED) == 0);
+    (void)close(fd);
+    size_t missing = missing_pages(&places[LEFT_OUT]);
+    kv_store_request_run(store, CN_FAMILY_CHUNKS, run, count);
+    const time_t deadline = time(NULL) + 30;
+    for (uint32_t i = 0; i < CHUNKS; i++)
+        while (i != LEFT_OUT && missing_pages(&places[i]) > 0)
+            ck_assert(sched_yield() == 0 && time(NULL) < deadline);
+    ck_assert_uint_eq(missing_pages(&places[LEFT_OUT]), missing);
+    remove_store();
+}
+END_TEST
+
 START_TEST(the_scrub_reads_fragments_once_and_finds_corrupt_parity_and_missing_files)
 {
     open_store();
@@ -341,5 +391,6 @@ SUITE_MAIN("test_fragments", the_stored_format_does_not_change,
            a_range_reads_and_verifies_only_its_blocks,
            fragments_do_not_share_a_segment_with_new_chunks,
            a_value_is_in_the_page_cache_when_its_place_is_told,
+           a_run_loads_its_chunks_and_nothing_between_them,
            the_scrub_reads_fragments_once_and_finds_corrupt_parity_and_missing_files,
            a_corrupt_sst_block_costs_its_fragments_and_the_sums)
