@@ -107,7 +107,7 @@ enum { WIRE_RETIRED_KINDS = WIRE_RETIRED_SET_ASIDE + 1, WIRE_ORDERS_MAX = 256 };
     F(ARRAY, given_up, retired, WIRE_ORDERS_MAX) /* set-aside copies that an operator discards */  \
     F(ARRAY, unreached, peer_unreached, BOUND_PEERS_HEARD) /* R168 */                              \
     F(U64, unrecorded_loss, 0) /* id of an open loss without a deletion record (R144), or 0 */     \
-    F(U64, failed_read_ms, 0)  /* a slow read ended in failure this long ago; 0: none (R43) */
+    F(U64, failed_reads, 0)    /* reads that its disk has failed since the process started (R43) */
 
 #define WIRE_FIELDS_beat_reply(F)                                                                  \
     F(U64, beat, 0)                                                                                \

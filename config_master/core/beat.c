@@ -94,6 +94,7 @@ static void note_beat(struct cm_core *core, struct cm_conn *conn, struct cm_live
         live->echo = beat->echo;
     cm_scrub_told(core, live, &beat->scrub);
     cm_disk_told(core, live, beat);
+    cm_detector_reads_told(core, live, beat->failed_reads);
     cm_jobs_told(core, live, beat);
     /* A push got lost with a connection, or the node came back: again, not with every heartbeat. */
     if (beat->map_version >= conn->sent_version || conn->stream.is_open) {

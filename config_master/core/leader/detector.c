@@ -74,6 +74,7 @@ static void count_failure(struct cm_core *core, struct cm_live *live)
         live->failures = 0;
     if (live->failures < 32)
         live->failures++;
+    live->stalls = 0;
 }
 
 static void count_return(struct cm_core *core, struct cm_live *live)
@@ -179,13 +180,27 @@ void cm_detector_refused(struct cm_core *core, uint32_t node)
     cm_detector_judge_node(core, cm_state_node(core->state, node), false);
 }
 
-void cm_detector_damaged(struct cm_core *core, uint32_t node)
+void cm_detector_damaged(struct cm_core *core, uint32_t node, bool is_stall)
 {
     struct cm_live *live = cm_live(core, node);
     if (live == NULL || core->now_us < live->readmit_us)
         return; /* one bad disk damages many chains */
+    uint32_t stalls = live->stalls;
     count_failure(core, live);
     count_return(core, live);
+    live->stalls = is_stall ? stalls + 1 : 0;
+}
+
+void cm_detector_reads_told(struct cm_core *core, struct cm_live *live, uint64_t failed_reads)
+{
+    bool has_failed = failed_reads > live->failed_reads;
+    live->failed_reads = failed_reads;
+    if (!has_failed || live->stalls == 0)
+        return;
+    live->failures -= live->stalls < live->failures ? live->stalls : live->failures;
+    live->stalls = 0;
+    live->readmit_us = 0;
+    cm_replan_short(core);
 }
 
 void cm_detector_disconnected(struct cm_core *core, uint32_t node, uint64_t conn)

@@ -8,6 +8,7 @@
 #define CATENA_CONFIG_MASTER_CORE_LEADER_DETECTOR_H
 
 #include "config_master/core/cm_core.h"
+#include "config_master/core/leader/live.h"
 #include "config_master/core/state/cm_state.h"
 
 /* Judges every node; changed verdicts queue chains. is_tick: silence is judged too. */
@@ -18,8 +19,12 @@ void cm_detector_registered(struct cm_core *core, const struct cm_node *node);
 /* A node was removed; called on every master. */
 void cm_detector_removed(struct cm_core *core, uint32_t node);
 void cm_detector_refused(struct cm_core *core, uint32_t node);
-/* It leaves a chain because its rows are damaged (R39): a failure, though it lives. */
-void cm_detector_damaged(struct cm_core *core, uint32_t node);
+/* It leaves a chain because its rows are damaged (R39) or its disk has stalled (R43): a failure,
+ * though it lives. */
+void cm_detector_damaged(struct cm_core *core, uint32_t node, bool is_stall);
+/* Takes the count from a heartbeat. A failed read explains the stalls before it, which then no
+ * longer delay the node's re-admission (R43). */
+void cm_detector_reads_told(struct cm_core *core, struct cm_live *live, uint64_t failed_reads);
 void cm_detector_disconnected(struct cm_core *core, uint32_t node, uint64_t conn);
 void cm_detector_obituary(struct cm_core *core, uint64_t conn,
                           const struct wire_obituary *obituary);

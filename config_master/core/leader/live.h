@@ -118,6 +118,8 @@ struct cm_live {
     bool is_reported;            /* a full report has come in */
     bool has_chains;             /* its disk had some then */
     uint32_t failures;
+    uint32_t stalls;       /* how many of the latest failures were stalls of its disk (R43) */
+    uint64_t failed_reads; /* as of its latest heartbeat */
     uint64_t alive_since_us;
     uint64_t readmit_us;         /* no new copies there before this */
     uint64_t rejoined_us;        /* it became a member again of a chain that missed it */

@@ -118,7 +118,7 @@ static void note_damaged_leavers(struct cm_core *core, const struct cm_facts *fa
         if (cm_row_names_process(facts->input.active, process) &&
             !cm_row_names_process(after, process) &&
             (is_given_up || (fact->is_alive && fact->is_rotten)))
-            cm_detector_damaged(core, fact->node);
+            cm_detector_damaged(core, fact->node, is_given_up);
     }
 }
 

@@ -81,6 +81,38 @@ START_TEST(it_leaves_after_a_second_and_comes_back_with_its_disk)
 }
 END_TEST
 
+static uint64_t failed_reads;
+
+static void tell_failed_reads(const struct world_node *node, struct wire_heartbeat *beat)
+{
+    beat->failed_reads = node->id == 1 ? failed_reads : 0;
+}
+
+/* Node 1 stalls for 1.5 s, six times in a row. Returns how long its last return took. */
+static uint64_t return_after_stalls(bool do_reads_fail)
+{
+    struct world_node *bad = world_node(&world, 1);
+    uint64_t answered_us = 0;
+    world.on_beat = tell_failed_reads;
+    for (int i = 0; i < 6; i++) {
+        hang(bad);
+        world_run(&world, 1500000);
+        ck_assert(!is_member(bad));
+        bad->disk_since_us = 0;
+        failed_reads += do_reads_fail;
+        for (answered_us = world.now_us; !is_member(bad); world_run(&world, 10000))
+            ck_assert_uint_lt(world.now_us, answered_us + 60000000);
+    }
+    return world.now_us - answered_us;
+}
+
+START_TEST(a_stall_that_ends_in_a_failed_read_costs_no_backoff)
+{
+    ck_assert_uint_lt(return_after_stalls(true), 300000);
+    ck_assert_uint_gt(return_after_stalls(false), 10000000);
+}
+END_TEST
+
 START_TEST(others_with_nothing_to_store_are_asked_to_show_their_disks)
 {
     for (uint32_t id = 1; id <= 3; id++)
@@ -236,6 +268,7 @@ int main(void)
     tcase_set_timeout(tcase, 60);
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_loop_test(tcase, it_leaves_after_a_second_and_comes_back_with_its_disk, 0, 3);
+    tcase_add_test(tcase, a_stall_that_ends_in_a_failed_read_costs_no_backoff);
     tcase_add_test(tcase, others_with_nothing_to_store_are_asked_to_show_their_disks);
     tcase_add_test(tcase, one_disk_under_all_takes_nobody_out);
     tcase_add_test(tcase, who_cannot_show_that_its_disk_works_is_no_reason_to_take_another_out);
