@@ -1,6 +1,6 @@
 # Help with the operating system, for drivers and tools. Cores do not link this.
-add_library(catena_system STATIC allowance.c clock.c condition.c device_read.c directory_lock.c directory_watch.c disk_read.c file.c home.c
-  host.c listener.c process.c typed_file.c)
+add_library(catena_system STATIC allowance.c clock.c condition.c device_read.c directory_lock.c directory_watch.c disk_read.c failed_reads.c file.c
+  home.c host.c listener.c process.c typed_file.c)
 
 # The version can change with any commit or edit, so every build checks it.
 set(check_version ${CMAKE_COMMAND} -DSOURCE=${CMAKE_SOURCE_DIR} -DNUMBER=${PROJECT_VERSION} -DOUT=${CMAKE_BINARY_DIR}

@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #include "base/buf.h"
+#include "base/system/failed_reads.h"
 #include "base/system/file.h"
 
 enum { PROBED_FILES_MIN = 3, PROBED_FILES_MAX = 8 };
@@ -63,7 +64,7 @@ void disk_read_bypass_cache(int fd, uint64_t offset, size_t length)
 
 /* The block layer reports a medium error as ENODATA and a failed integrity check as EILSEQ. ext4
  * and XFS report bad metadata as EBADMSG or EUCLEAN, and ZFS a bad checksum as EBADE. */
-static bool is_damage(int number)
+bool disk_read_is_damage(int number)
 {
     return number == EIO || number == ENODATA || number == EILSEQ || number == EBADMSG ||
            number == EUCLEAN || number == EBADE;
@@ -77,7 +78,7 @@ static enum probe probe_file(int directory, const char *name)
     _Alignas(DISK_BLOCK_BYTES) uint8_t block[DISK_BLOCK_BYTES];
     struct stat status;
     if (fstatat(directory, name, &status, 0) != 0)
-        return is_damage(errno) ? PROBE_FAILED : PROBE_SKIPPED;
+        return disk_read_is_damage(errno) ? PROBE_FAILED : PROBE_SKIPPED;
     /* Closing a lock file, which is empty, would release the process's lock on it. */
     if (!S_ISREG(status.st_mode) || status.st_size == 0)
         return PROBE_SKIPPED;
@@ -87,7 +88,9 @@ static enum probe probe_file(int directory, const char *name)
     if (fd >= 0)
         disk_read_bypass_cache(fd, 0, sizeof block);
     bool is_read = fd >= 0 && pread(fd, block, sizeof block, 0) >= 0;
-    enum probe probe = is_read ? PROBE_READ : is_damage(errno) ? PROBE_FAILED : PROBE_SKIPPED;
+    enum probe probe = is_read                      ? PROBE_READ
+                       : disk_read_is_damage(errno) ? PROBE_FAILED
+                                                    : PROBE_SKIPPED;
     if (fd >= 0)
         close(fd);
     return probe;
@@ -119,11 +122,11 @@ enum err disk_read_err(const char *directory, int number)
 {
     if (number == ENOENT)
         return ERR_CORRUPT;
-    if (directory == NULL && is_damage(number))
+    if (directory == NULL && disk_read_is_damage(number))
         return ERR_CORRUPT;
-    enum err err = is_damage(number) ? probe_disk(directory) : err_of_errno(number);
-    bool is_known =
-        err == ERR_SHORTAGE || err == ERR_ACCESS || (err == ERR_CORRUPT && is_damage(number));
+    enum err err = disk_read_is_damage(number) ? probe_disk(directory) : err_of_errno(number);
+    bool is_known = err == ERR_SHORTAGE || err == ERR_ACCESS ||
+                    (err == ERR_CORRUPT && disk_read_is_damage(number));
     return is_known ? err : ERR_IO;
 }
 
@@ -147,7 +150,8 @@ enum err disk_read(int fd, const char *directory, uint64_t offset, void *into, s
             done += (size_t)got;
         } else if (errno != EINTR) {
             enum err err = disk_read_err(directory, errno);
-            if (err != ERR_CORRUPT || has_failed)
+            if (err != ERR_CORRUPT || has_failed ||
+                failed_reads_cover(fd, offset + done, length - done))
                 return err;
             has_failed = true;
             /* This loads just these pages, each in a folio of its own. */

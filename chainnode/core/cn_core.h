@@ -91,6 +91,9 @@ struct cn_options {
                          struct slice to);
         void *context;
     } read_ahead;
+    /* If not NULL: whether the store may now answer ERR_CORRUPT from its memory of a failed read
+     * that it has not yet tried again (R200). Nothing is declared lost on such an answer. */
+    bool (*has_unconfirmed_failures)(void);
     struct trace trace;
     struct trace alarm; /* what a person must hear of; in the trace too */
     /* If not NULL, `call` hears of each resync to this node that begins. */

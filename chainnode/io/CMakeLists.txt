@@ -9,8 +9,8 @@ add_library(catena_node_io STATIC corrupt_restart.c corruption.c damage_text.c e
                                   core_log.c preserved/folders.c verifier/preserved.c)
 target_link_libraries(catena_node_io PUBLIC catena_node_parts catena_cn_core catena_transport)
 
-add_executable(catena-node ../main.c)
-target_link_libraries(catena-node PRIVATE catena_node_io)
+add_executable(catena-node ../main.c all_reads.c)
+target_link_libraries(catena-node PRIVATE catena_node_io ${CMAKE_DL_LIBS})
 install(TARGETS catena-node COMPONENT server)
 if(CATENA_PLANTED)
   target_sources(catena-node PRIVATE ${CMAKE_SOURCE_DIR}/tests/lib/planted_env.c)

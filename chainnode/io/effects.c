@@ -4,6 +4,7 @@
 #include "base/daemon/log.h"
 #include "base/store/space/kv_space.h"
 #include "base/system/clock.h"
+#include "base/system/failed_reads.h"
 #include "base/text.h"
 #include "base/tls/tls.h"
 #include "chainnode/io/corrupt_restart.h"
@@ -101,6 +102,7 @@ static void report_disk(struct node *node, struct wire_heartbeat *beat)
 {
     enum { PROMPT_MS = 100 };
     uint64_t now_us = clock_monotonic_us();
+    beat->failed_reads = failed_reads_total();
     bool has_caught_up = beat->disk_wait_ms < PROMPT_MS && beat->disk_us < PROMPT_MS * 1000ULL &&
                          beat->disk_done_ms != 0 && beat->disk_done_ms <= PROMPT_MS;
     disk_meter_written(node->disk_meter, now_us, written_bytes(), has_caught_up);

@@ -21,6 +21,7 @@
 #include "base/system/clock.h"
 #include "base/system/directory_lock.h"
 #include "base/system/directory_watch.h"
+#include "base/system/failed_reads.h"
 #include "base/system/host.h"
 #include "base/system/release.h"
 #include "base/text.h"
@@ -483,6 +484,7 @@ static enum err start_core(struct worker *worker)
         .pending_bytes_max = settings->pending_bytes,
         .has_lost_values = worker->has_lost_values,
         .read_ahead = {.is_ready = is_read_ahead, .context = worker},
+        .has_unconfirmed_failures = failed_reads_are_unconfirmed,
     };
     if (host_boot_id(&options.boot) != ERR_OK)
         options.boot = uuid_random(); /* never equal: a higher incarnation proves nothing (R4) */

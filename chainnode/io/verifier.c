@@ -6,6 +6,7 @@
 #include "base/store/check/kv_check.h"
 #include "base/system/clock.h"
 #include "base/system/condition.h"
+#include "base/system/failed_reads.h"
 #include "base/system/file.h"
 #include "chainnode/core/format/disk_chains.h"
 #include "chainnode/io/damage_text.h"
@@ -241,6 +242,8 @@ void verifier_order(struct verifier *verifier, const struct wire_beat_reply *rep
     if (reply->scrub_order == 0)
         return;
     lock(verifier);
+    if (reply->scrub_order != verifier->scrub.order && !reply->scrub_stop)
+        failed_reads_retry(); /* the operator may have replaced a cable */
     scrub_order(&verifier->scrub, reply->scrub_order, reply->scrub_rate, reply->scrub_stop,
                 clock_wall_ms());
     unlock_with_news(verifier);

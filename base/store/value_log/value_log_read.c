@@ -11,6 +11,7 @@
 #include "base/store/value_log/value_log_internal.h"
 #include "base/system/clock.h"
 #include "base/system/disk_read.h"
+#include "base/system/failed_reads.h"
 #include "base/text.h"
 
 enum {
@@ -134,7 +135,7 @@ static enum err read_file(struct value_log *log, uint64_t id, uint64_t offset, u
         return err;
     /* This loads exactly these pages, so the read has no cache miss that would start readahead.
      * POSIX_FADV_RANDOM would also slow the sequential readers that share the descriptor. */
-    if (!may_read_ahead)
+    if (!may_read_ahead && !failed_reads_cover(fd, offset, length))
         (void)posix_fadvise(fd, (off_t)offset, (off_t)length, POSIX_FADV_WILLNEED);
     uint64_t begun_us = clock_monotonic_us();
     err = disk_read(fd, log->listed_directory, offset, into, length);
@@ -217,7 +218,9 @@ enum err value_log_read_cached(struct value_log *log, const struct value_pointer
     uint64_t offset = pointer->offset + RECORD_HEADER_BYTES + key_length;
     const struct iovec part = {.iov_base = into, .iov_len = pointer->length};
     enum err err = ERR_NOT_READY;
-    if (patience == VALUE_TRY || !lacks_pages(file->fd, offset, pointer->length)) {
+    if (failed_reads_cover(file->fd, offset, pointer->length)) {
+        err = ERR_CORRUPT;
+    } else if (patience == VALUE_TRY || !lacks_pages(file->fd, offset, pointer->length)) {
         ssize_t got = preadv2(file->fd, &part, 1, (off_t)offset, RWF_NOWAIT);
         if (got < 0 && errno != EAGAIN)
             err = ERR_UNSUPPORTED;
@@ -234,6 +237,8 @@ enum err value_log_read_cached(struct value_log *log, const struct value_pointer
  * may finish the pages in any order. */
 static enum err load_pages(struct value_log *log, int fd, uint64_t offset, size_t length)
 {
+    if (failed_reads_cover(fd, offset, length))
+        return ERR_CORRUPT;
     uint8_t last = 0;
     uint64_t begun_us = clock_monotonic_us();
     (void)posix_fadvise(fd, (off_t)offset, (off_t)length, POSIX_FADV_WILLNEED);

@@ -14,6 +14,7 @@
 #include "base/system/clock.h"
 #include "base/system/device_read.h"
 #include "base/system/disk_read.h"
+#include "base/system/failed_reads.h"
 
 /* Bounds the buffer if a length is corrupt. A larger record is left to the walk. */
 enum { RECORD_BYTES_MAX = 16 << 20 };
@@ -230,6 +231,7 @@ static bool write_back(const char *path, uint64_t offset, struct slice record)
     int fd = open(path, O_WRONLY | O_CLOEXEC);
     if (fd < 0)
         return false;
+    failed_reads_forget(fd, offset, record.length);
     bool is_intact =
         pwrite(fd, record.data, record.length, (off_t)offset) == (ssize_t)record.length &&
         fdatasync(fd) == 0 && is_on_device(path, offset, record);

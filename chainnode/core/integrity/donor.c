@@ -59,6 +59,12 @@ bool cn_donor_try(const struct cn_core *core, struct cn_donor *donor)
     return true;
 }
 
+bool cn_own_disk_is_unasked(const struct cn_core *core)
+{
+    return core->options.has_unconfirmed_failures != NULL &&
+           core->options.has_unconfirmed_failures();
+}
+
 void cn_donor_connect(struct cn_core *core, uint32_t node)
 {
     struct cn_peer *peer = cn_peer(core, node);

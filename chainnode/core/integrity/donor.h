@@ -13,6 +13,9 @@ bool cn_donor_is_due(const struct cn_core *core, struct cn_donor *donor);
 /* Counts one more sending of the request and sets donor->due_us. False: the node has had three
  * seconds to answer, besides the time in which its link was full. */
 bool cn_donor_try(const struct cn_core *core, struct cn_donor *donor);
+/* Whether a local read that has just failed may still succeed on the disk (R200). Then this node is
+ * a donor that has not been asked. */
+bool cn_own_disk_is_unasked(const struct cn_core *core);
 /* Has the driver connect to that node. What is sent before the connection is up is lost, so every
  * request is repeated. */
 void cn_donor_connect(struct cn_core *core, uint32_t node);

@@ -7,6 +7,7 @@
 #include "chainnode/core/format/rows_sum.h"
 #include "chainnode/core/integrity/bad_chunks.h"
 #include "chainnode/core/integrity/counts.h"
+#include "chainnode/core/integrity/donor.h"
 #include "chainnode/core/integrity/proof.h"
 #include "chainnode/core/integrity/shortfall.h"
 #include "chainnode/core/integrity/structs.h"
@@ -202,6 +203,7 @@ void cn_lost_records_found(struct cn_core *core, struct cn_chain *chain,
     lost->has_deficit = is_summed;
     lost->verified_lsn = verified->position.lsn;
     lost->was_head = cn_is_head(chain);
+    lost->is_doubtful = cn_own_disk_is_unasked(core);
     lost->hopeless_epoch = 0;
     lost->is_lost =
         lost->is_lost || (!is_summed && !lost->has_bad_table && chain->row.members_count == 1);

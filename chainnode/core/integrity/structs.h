@@ -119,6 +119,7 @@ struct cn_fetch {
     struct cn_chain *chain; /* NULL: the slot is free */
     struct cn_bad_chunk *chunk;
     struct cn_donor donor;
+    bool is_doubtful;   /* the local read may have failed from memory alone (R200) */
     bool is_absent;     /* the chunk has no record here */
     struct buf *record; /* what the next batch stores in the chunk's place */
 };

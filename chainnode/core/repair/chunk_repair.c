@@ -159,7 +159,7 @@ static void end_fetch(struct cn_fetch *fetch, enum cn_bad_state state)
 static void give_up(struct cn_core *core, struct cn_fetch *fetch)
 {
     struct cn_chain *chain = fetch->chain;
-    if (!fetch->chunk->was_lost) {
+    if (!fetch->chunk->was_lost && !fetch->is_doubtful) {
         fetch->chunk->was_lost = true;
         alarm_about(core, fetch, "LOST",
                     "is intact on no running node; see `catena admin damaged`");
@@ -281,7 +281,10 @@ static bool begin_fetch(struct cn_core *core, struct cn_chain *chain, struct cn_
         return true;
     }
     chunk->state = CN_BAD_FETCHING;
-    *fetch = (struct cn_fetch){.chain = chain, .chunk = chunk, .is_absent = err == ERR_NOT_FOUND};
+    *fetch = (struct cn_fetch){.chain = chain,
+                               .chunk = chunk,
+                               .is_doubtful = err == ERR_CORRUPT && cn_own_disk_is_unasked(core),
+                               .is_absent = err == ERR_NOT_FOUND};
     if (take_own_stub(core, fetch, false))
         return true;
     bool has_copy = false;

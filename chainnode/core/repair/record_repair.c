@@ -170,6 +170,15 @@ static void end_in_vain(struct cn_core *core, struct cn_record_repair *repair)
         lost->due_us = core->now_us + LOOK_AGAIN_US;
         return;
     }
+    if (!lost->is_lost && lost->is_doubtful) {
+        /* R200: only the disk itself can say that it lacks them. */
+        lost->due_us = core->now_us + ASK_AGAIN_US;
+        if (!cn_own_disk_is_unasked(core)) {
+            lost->has_deficit = false;
+            cn_proof_want_now(core, chain);
+        }
+        return;
+    }
     if (!lost->was_head && chain->applied.lsn != lost->verified_lsn) {
         /* Another head may have replaced records in the gaps: the deficit is out of date. */
         lost->has_deficit = false;

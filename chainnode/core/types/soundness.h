@@ -107,6 +107,7 @@ struct cn_lost_records {
     struct content_sum matched; /* an earlier deficit that offers for absent keys have matched */
     bool has_bad_table;         /* `found` has a corrupt block */
     bool is_restorable;         /* the driver may rewrite the store without it */
+    bool is_doubtful;           /* the last verification may have met a remembered failure (R200) */
     bool is_lost;               /* every running node was asked in vain */
     uint64_t hopeless_epoch; /* in this epoch all other replicas then said that they are corrupt */
     bool has_placeholders;   /* a resync has brought records without values (R145) */

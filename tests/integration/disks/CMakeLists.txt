@@ -44,6 +44,12 @@ if(NOT CATENA_SANITIZE) # it preloads a library
   integration_script(refused_sync refused_sync.sh 120 ${bin})
   integration_script(held_reads held_reads.sh 120 ${bin})
   integration_script(hard_disk hard_disk.sh 400 long ${bin})
+  add_library(slow_sectors MODULE slow_sectors.c)
+  set(slow ${bin} $<TARGET_FILE:slow_sectors>)
+  integration_script(slow_sectors slow_sectors.sh 200 ${slow} chunks 1500 1)
+  integration_script(slow_sectors_six slow_sectors.sh 400 long ${slow} chunks 1500 6)
+  integration_script(slow_sectors_values slow_sectors.sh 300 long ${slow} values 1500 2)
+  integration_script(slow_sectors_table slow_sectors.sh 300 long ${slow} table 1500 1)
 endif()
 integration_script(real_host real_host.sh 120 ${bin})
 

@@ -174,6 +174,19 @@ START_TEST(a_client_is_asked_to_retry_until_the_chunk_is_known_to_be_lost)
 }
 END_TEST
 
+START_TEST(a_chunk_is_lost_only_when_its_disk_has_been_asked_again)
+{
+    world_has_unconfirmed_failures = true;
+    lose_everywhere(0);
+    world_advance(world, 3000000);
+    assert_told(3, 0, ERR_NOT_READY);
+    ck_assert_uint_eq(flags(3), WIRE_REPORT_CORRUPT);
+    world_has_unconfirmed_failures = false;
+    world_advance(world, 8000000);
+    assert_told(3, 0, ERR_CORRUPT);
+}
+END_TEST
+
 START_TEST(the_only_replica_is_repaired_from_a_stale_one)
 {
     reconfigure("1");
@@ -502,6 +515,7 @@ int main(void)
     const TTest *tests[] = {
         every_replica_has_another_bad_chunk_and_none_is_evicted,
         a_client_is_asked_to_retry_until_the_chunk_is_known_to_be_lost,
+        a_chunk_is_lost_only_when_its_disk_has_been_asked_again,
         the_only_replica_is_repaired_from_a_stale_one,
         a_resync_keeps_the_joiners_intact_chunk_and_the_source_gets_it,
         a_lost_chunk_is_named_and_does_not_hold_up_replication,

@@ -28,6 +28,13 @@ static void hear(void *context, const char *line)
     text_append(&node->world->alarms, "n%u: %s\n", node->id, line);
 }
 
+bool world_has_unconfirmed_failures;
+
+static bool has_unconfirmed_failures(void)
+{
+    return world_has_unconfirmed_failures;
+}
+
 static void node_options(struct world_node *node, struct cn_options *options)
 {
     *options = (struct cn_options){
@@ -49,6 +56,7 @@ static void node_options(struct world_node *node, struct cn_options *options)
         .key_log_bytes_max = node->world->key_log_bytes_max,
         .stripes_listed_max = WORLD_STRIPES_LISTED,
         .scan_work = node->world->scan_work,
+        .has_unconfirmed_failures = has_unconfirmed_failures,
         .trace = {.emit = tell, .context = node},
         .alarm = {.emit = hear, .context = node},
     };

@@ -35,6 +35,8 @@ struct world_reply {
 };
 
 extern const struct uuid world_cluster;
+/* What the drivers of all nodes say of their memory of failed reads (R200). */
+extern bool world_has_unconfirmed_failures;
 
 struct world_node {
     uint32_t id;

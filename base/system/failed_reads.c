@@ -1,0 +1,258 @@
+#include "base/system/failed_reads.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <pthread.h>
+#include <stdatomic.h>
+#include <sys/stat.h>
+
+#include "base/system/clock.h"
+#include "base/system/disk_read.h"
+
+#define SECOND_US UINT64_C(1000000)
+
+/* What a failure says about later reads. Each value includes those before it. */
+enum scope {
+    /* The kernel may have read ahead, and one bad sector fails its whole folio. */
+    SCOPE_NONE,
+    /* The page cache may still have the bytes, and they may be the last intact copy. */
+    SCOPE_DIRECT,
+    SCOPE_ALL,
+};
+
+/* Whole blocks of one file. A new file can get the inode of a deleted one, so its time of birth
+ * counts too, or that of its last change on a file system that keeps none. */
+struct range {
+    uint64_t device;
+    uint64_t inode;
+    uint64_t born_ns;
+    uint64_t first;
+    uint64_t last;
+};
+
+struct failure {
+    struct range range;
+    enum scope scope;
+    int number;        /* its errno */
+    bool is_confirmed; /* it has failed again after a pause */
+    uint64_t pause_us;
+    uint64_t until_us;
+};
+
+static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
+static struct failure failures[FAILED_READS_MAX];
+static atomic_uint count; /* changed with the mutex held */
+static _Atomic uint64_t total;
+
+/* ---- ranges ---- */
+
+static bool range_of(int fd, uint64_t offset, size_t length, struct range *ret_range)
+{
+    struct statx file;
+    if (length == 0 ||
+        statx(fd, "", AT_EMPTY_PATH, STATX_INO | STATX_BTIME | STATX_CTIME, &file) != 0)
+        return false;
+    struct statx_timestamp born =
+        (file.stx_mask & STATX_BTIME) != 0 ? file.stx_btime : file.stx_ctime;
+    *ret_range = (struct range){
+        .device = (uint64_t)file.stx_dev_major << 32 | file.stx_dev_minor,
+        .inode = file.stx_ino,
+        .born_ns = (uint64_t)born.tv_sec * SECOND_US * 1000 + born.tv_nsec,
+        .first = offset / DISK_BLOCK_BYTES,
+        .last = (offset + length - 1) / DISK_BLOCK_BYTES,
+    };
+    return true;
+}
+
+static bool is_same_file(const struct range *a, const struct range *b)
+{
+    return a->device == b->device && a->inode == b->inode && a->born_ns == b->born_ns;
+}
+
+static bool covers(const struct range *outer, const struct range *inner)
+{
+    return is_same_file(outer, inner) && outer->first <= inner->first && inner->last <= outer->last;
+}
+
+static bool overlap(const struct range *a, const struct range *b)
+{
+    return is_same_file(a, b) && a->first <= b->last && b->first <= a->last;
+}
+
+/* ---- the table, with the mutex held ---- */
+
+static void drop(unsigned index)
+{
+    failures[index] = failures[--count];
+}
+
+/* Returns the errno with which the read is refused, or 0. It also drops the failures that nobody
+ * has met for long, such as those of deleted files, so that reads become cheap again. */
+static int look_up(const struct range *range, enum scope scope, bool *ret_is_file_bad)
+{
+    uint64_t now_us = clock_monotonic_us();
+    int number = 0;
+    for (unsigned i = count; i-- > 0;) {
+        const struct failure *failure = &failures[i];
+        if (now_us > failure->until_us + FAILED_READ_PAUSE_MAX_S * SECOND_US) {
+            drop(i);
+            continue;
+        }
+        *ret_is_file_bad = *ret_is_file_bad || is_same_file(range, &failure->range);
+        if (failure->scope >= scope && now_us < failure->until_us && covers(range, &failure->range))
+            number = failure->number;
+    }
+    return number;
+}
+
+static uint64_t at_most(uint64_t us, uint64_t max_s)
+{
+    return us < max_s * SECOND_US ? us : max_s * SECOND_US;
+}
+
+static void make_room(void)
+{
+    unsigned oldest = 0;
+    if (count < FAILED_READS_MAX)
+        return;
+    for (unsigned i = 1; i < count; i++)
+        oldest = failures[i].until_us < failures[oldest].until_us ? i : oldest;
+    drop(oldest);
+}
+
+/* A failure that overlaps one whose pause is over is taken for the same sector. */
+static void remember(struct failure failure, uint64_t begun_us, uint64_t now_us)
+{
+    failure.pause_us =
+        at_most((now_us - begun_us) * FAILED_READ_PAUSE_TIMES, FAILED_READ_FIRST_MAX_S);
+    for (unsigned i = count; i-- > 0;) {
+        const struct failure *old = &failures[i];
+        if (old->scope == SCOPE_NONE || !overlap(&old->range, &failure.range))
+            continue;
+        bool is_repeated = old->until_us <= begun_us;
+        uint64_t pause_us = at_most(old->pause_us * (is_repeated ? 2 : 1), FAILED_READ_PAUSE_MAX_S);
+        failure.is_confirmed = failure.is_confirmed || old->is_confirmed || is_repeated;
+        failure.pause_us = pause_us > failure.pause_us ? pause_us : failure.pause_us;
+        if (is_repeated)
+            drop(i);
+    }
+    failure.until_us = now_us + failure.pause_us;
+    make_room();
+    failures[count++] = failure;
+}
+
+/* A read through the page cache says nothing about the device. */
+static void note_success(const struct range *range, bool is_direct)
+{
+    for (unsigned i = count; i-- > 0;)
+        if (covers(range, &failures[i].range) && (is_direct || failures[i].scope == SCOPE_ALL))
+            drop(i);
+}
+
+/* ---- reading ---- */
+
+static bool is_direct(int fd)
+{
+    int flags = fcntl(fd, F_GETFL);
+    return flags >= 0 && (flags & O_DIRECT) != 0;
+}
+
+/* Sets *ret_is_file_bad if any read of the file has failed. */
+static int refusal_of(int fd, uint64_t offset, size_t length, bool *ret_is_file_bad)
+{
+    struct range range;
+    if (atomic_load_explicit(&count, memory_order_relaxed) == 0 ||
+        !range_of(fd, offset, length, &range))
+        return 0;
+    enum scope scope = is_direct(fd) ? SCOPE_DIRECT : SCOPE_ALL;
+    (void)pthread_mutex_lock(&mutex);
+    int number = look_up(&range, scope, ret_is_file_bad);
+    (void)pthread_mutex_unlock(&mutex);
+    return number;
+}
+
+static void note_failure(int fd, uint64_t offset, size_t length, bool is_exact, uint64_t begun_us)
+{
+    struct failure failure = {.number = errno};
+    uint64_t now_us = clock_monotonic_us();
+    if (disk_read_is_damage(failure.number) && now_us - begun_us >= FAILED_READ_SLOW_US &&
+        range_of(fd, offset, length, &failure.range)) {
+        failure.scope = is_direct(fd) ? SCOPE_DIRECT : is_exact ? SCOPE_ALL : SCOPE_NONE;
+        (void)pthread_mutex_lock(&mutex);
+        remember(failure, begun_us, now_us);
+        (void)pthread_mutex_unlock(&mutex);
+        total++;
+    }
+    errno = failure.number;
+}
+
+ssize_t failed_reads_pread(pread_fn *system_pread, int fd, void *into, size_t length, off_t offset)
+{
+    bool is_file_bad = false;
+    int number = refusal_of(fd, (uint64_t)offset, length, &is_file_bad);
+    if (number != 0) {
+        errno = number;
+        return -1;
+    }
+    /* Without read-ahead, the kernel touches only the blocks that are asked for. So no neighbour
+     * leads it to the bad sector, and a failure is that of this very range. */
+    if (is_file_bad)
+        (void)posix_fadvise(fd, 0, 0, POSIX_FADV_RANDOM);
+    uint64_t begun_us = clock_monotonic_us();
+    ssize_t got = system_pread(fd, into, length, offset);
+    struct range range;
+    if (got < 0) {
+        note_failure(fd, (uint64_t)offset, length, is_file_bad, begun_us);
+    } else if (is_file_bad && range_of(fd, (uint64_t)offset, (size_t)got, &range)) {
+        bool was_direct = is_direct(fd);
+        (void)pthread_mutex_lock(&mutex);
+        note_success(&range, was_direct);
+        (void)pthread_mutex_unlock(&mutex);
+    }
+    return got;
+}
+
+bool failed_reads_cover(int fd, uint64_t offset, size_t length)
+{
+    bool is_file_bad = false;
+    return refusal_of(fd, offset, length, &is_file_bad) != 0;
+}
+
+void failed_reads_forget(int fd, uint64_t offset, size_t length)
+{
+    struct range range;
+    if (count == 0 || !range_of(fd, offset, length, &range))
+        return;
+    (void)pthread_mutex_lock(&mutex);
+    for (unsigned i = count; i-- > 0;)
+        if (overlap(&range, &failures[i].range))
+            drop(i);
+    (void)pthread_mutex_unlock(&mutex);
+}
+
+void failed_reads_retry(void)
+{
+    uint64_t now_us = clock_monotonic_us();
+    (void)pthread_mutex_lock(&mutex);
+    for (unsigned i = 0; i < count; i++)
+        if (failures[i].until_us > now_us)
+            failures[i].until_us = now_us;
+    (void)pthread_mutex_unlock(&mutex);
+}
+
+bool failed_reads_are_unconfirmed(void)
+{
+    uint64_t now_us = clock_monotonic_us();
+    bool has_any = false;
+    (void)pthread_mutex_lock(&mutex);
+    for (unsigned i = 0; i < count && !has_any; i++)
+        has_any = failures[i].scope == SCOPE_ALL && !failures[i].is_confirmed &&
+                  now_us < failures[i].until_us;
+    (void)pthread_mutex_unlock(&mutex);
+    return has_any;
+}
+
+uint64_t failed_reads_total(void)
+{
+    return total;
+}

@@ -1,0 +1,26 @@
+/* Sends every pread() of catena-node through base/system/failed_reads.h (D233). The dynamic linker
+ * gives this definition to RocksDB too, whose C API has no hook for its reads. Only the program
+ * links this file, so that tests can define their own. */
+#include <dlfcn.h>
+#include <pthread.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/contract.h"
+#include "base/system/failed_reads.h"
+
+static pread_fn *system_pread;
+static pthread_once_t once = PTHREAD_ONCE_INIT;
+
+static void find_system_pread(void)
+{
+    void *symbol = dlsym(RTLD_NEXT, "pread");
+    PRE(symbol != NULL);
+    memcpy(&system_pread, &symbol, sizeof system_pread);
+}
+
+__attribute__((visibility("default"))) ssize_t pread(int fd, void *buf, size_t nbytes, off_t offset)
+{
+    (void)pthread_once(&once, find_system_pread);
+    return failed_reads_pread(system_pread, fd, buf, nbytes, offset);
+}

@@ -1,0 +1,231 @@
+/* The memory of failed reads, over a disk and a clock that the test controls. */
+#include <errno.h>
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/system/clock.h"
+#include "base/system/disk_read.h"
+#include "base/system/failed_reads.h"
+#include "base/text.h"
+#include "tests/lib/temp_directory.h"
+#include "tests/unit/base/suite.h"
+
+enum { BLOCK = DISK_BLOCK_BYTES, BAD_BLOCK = 10, BLOCKS_MAX = 32 };
+#define SECOND_US UINT64_C(1000000)
+
+static char directory[100];
+static char path[120];
+static int file;
+static int direct_file = -1; /* pretends to have O_DIRECT, which not every file system has */
+static uint64_t now_us = SECOND_US;
+static uint64_t failure_us = 3 * SECOND_US;
+static int failure_number = EIO;
+static off_t bad_block = BAD_BLOCK;
+static bool is_cached; /* the page cache has the bad block */
+static unsigned failed;
+
+// NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp): the linker's names
+uint64_t __wrap_clock_monotonic_us(void);
+int __wrap_fcntl(int fd, int command, ...);
+
+uint64_t __wrap_clock_monotonic_us(void)
+{
+    return now_us;
+}
+
+int __wrap_fcntl(int fd, int command, ...)
+{
+    ck_assert_int_eq(command, F_GETFL);
+    return fd == direct_file ? O_DIRECT : 0;
+}
+// NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp)
+
+static ssize_t disk(int fd, void *into, size_t length, off_t offset)
+{
+    (void)into;
+    if ((is_cached && fd != direct_file) || offset >= (bad_block + 1) * BLOCK ||
+        offset + (off_t)length <= bad_block * BLOCK)
+        return (ssize_t)length;
+    failed++;
+    now_us += failure_us;
+    errno = failure_number;
+    return -1;
+}
+
+static bool reads(int fd, off_t first, size_t blocks)
+{
+    static uint8_t into[BLOCKS_MAX * BLOCK];
+    errno = 0;
+    ssize_t got = failed_reads_pread(disk, fd, into, blocks * BLOCK, first * BLOCK);
+    ck_assert(got >= 0 || errno == failure_number);
+    return got >= 0;
+}
+
+static void open_file(void)
+{
+    file = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+    ck_assert_int_ge(file, 0);
+}
+
+static void begin(void)
+{
+    temp_directory_make(directory, sizeof directory);
+    text_format(path, sizeof path, "%s/file", directory);
+    open_file();
+}
+
+static void end(void)
+{
+    temp_directory_remove(directory);
+}
+
+/* The first failure may be that of the kernel's read-ahead. */
+static void fail_twice(void)
+{
+    ck_assert(!reads(file, 8, 4) && !reads(file, 8, 4));
+    ck_assert_uint_eq(failed, 2);
+    failed = 0;
+}
+
+START_TEST(a_read_that_covers_a_failed_one_does_not_reach_the_disk)
+{
+    begin();
+    ck_assert_uint_eq(failed_reads_total(), 0);
+    fail_twice();
+    ck_assert(!reads(file, 8, 4) && !reads(file, 0, BLOCKS_MAX));
+    ck_assert(failed_reads_cover(file, (uint64_t)8 * BLOCK + 1, (size_t)3 * BLOCK));
+    ck_assert_uint_eq(failed, 0);
+    ck_assert_uint_eq(failed_reads_total(), 2);
+    end();
+}
+END_TEST
+
+START_TEST(blocks_beside_the_bad_one_stay_readable)
+{
+    begin();
+    fail_twice();
+    ck_assert(reads(file, 8, 2) && reads(file, 11, 4));
+    ck_assert(!reads(file, BAD_BLOCK, 1) && !reads(file, BAD_BLOCK, 1) && !reads(file, 9, 2));
+    ck_assert_uint_eq(failed, 1);
+    end();
+}
+END_TEST
+
+START_TEST(the_pause_doubles_up_to_its_limit)
+{
+    begin();
+    fail_twice();
+    ck_assert(failed_reads_are_unconfirmed());
+    uint64_t pause_us = FAILED_READ_PAUSE_TIMES * failure_us;
+    for (unsigned round = 0; round < 10; round++) {
+        now_us += pause_us - 1;
+        ck_assert(!reads(file, 8, 4) && failed == round);
+        now_us++;
+        ck_assert(!reads(file, 8, 4) && failed == round + 1);
+        ck_assert(!failed_reads_are_unconfirmed());
+        pause_us *= 2;
+        if (pause_us > FAILED_READ_PAUSE_MAX_S * SECOND_US)
+            pause_us = FAILED_READ_PAUSE_MAX_S * SECOND_US;
+    }
+    end();
+}
+END_TEST
+
+START_TEST(a_range_that_reads_again_is_forgotten)
+{
+    begin();
+    fail_twice();
+    bad_block = BLOCKS_MAX;
+    ck_assert(!reads(file, 8, 4));
+    failed_reads_retry();
+    ck_assert(reads(file, 8, 4));
+    bad_block = BAD_BLOCK;
+    ck_assert(!reads(file, 8, 4) && failed_reads_are_unconfirmed());
+    end();
+}
+END_TEST
+
+START_TEST(a_range_that_is_written_again_is_forgotten)
+{
+    begin();
+    fail_twice();
+    bad_block = BLOCKS_MAX;
+    failed_reads_forget(file, (uint64_t)BAD_BLOCK * BLOCK, 1);
+    ck_assert(reads(file, 8, 4));
+    end();
+}
+END_TEST
+
+START_TEST(a_failure_of_the_device_leaves_the_cached_copy_readable)
+{
+    begin();
+    direct_file = dup(file);
+    is_cached = true;
+    ck_assert(!reads(direct_file, 8, 4) && reads(file, 8, 4) && !reads(direct_file, 8, 4));
+    ck_assert_uint_eq(failed, 1);
+    is_cached = false;
+    ck_assert(!reads(file, 8, 4) && !reads(file, 8, 4));
+    ck_assert_uint_eq(failed, 2);
+    end();
+}
+END_TEST
+
+START_TEST(quick_failures_and_shortages_are_not_remembered)
+{
+    begin();
+    failure_number = ENOMEM;
+    fail_twice();
+    fail_twice();
+    failure_number = EIO;
+    failure_us = FAILED_READ_SLOW_US - 1;
+    fail_twice();
+    fail_twice();
+    ck_assert_uint_eq(failed_reads_total(), 0);
+    end();
+}
+END_TEST
+
+static bool is_born_at(const struct stat *other)
+{
+    struct stat own;
+    ck_assert_int_eq(fstat(file, &own), 0);
+    return own.st_ctim.tv_sec == other->st_ctim.tv_sec &&
+           own.st_ctim.tv_nsec == other->st_ctim.tv_nsec;
+}
+
+START_TEST(a_new_file_does_not_inherit_the_failures_of_its_inode)
+{
+    struct stat old;
+    begin();
+    fail_twice();
+    ck_assert_int_eq(fstat(file, &old), 0);
+    do { /* a real failure lasts longer than a tick of the file system's clock */
+        ck_assert(close(file) == 0 && unlink(path) == 0);
+        open_file();
+    } while (is_born_at(&old));
+    bad_block = BLOCKS_MAX;
+    ck_assert(reads(file, 8, 4));
+    end();
+}
+END_TEST
+
+START_TEST(a_full_table_keeps_the_newest_failures)
+{
+    begin();
+    failure_us = FAILED_READ_SLOW_US;
+    for (bad_block = 0; bad_block < (off_t)2 * FAILED_READS_MAX; bad_block++)
+        ck_assert(!reads(file, bad_block, 1));
+    ck_assert(failed_reads_cover(file, (uint64_t)(bad_block - 1) * BLOCK, 1));
+    ck_assert(failed_reads_cover(file, (uint64_t)(bad_block - 20) * BLOCK, 1));
+    end();
+}
+END_TEST
+
+SUITE_MAIN("failed_reads", a_read_that_covers_a_failed_one_does_not_reach_the_disk,
+           blocks_beside_the_bad_one_stay_readable, the_pause_doubles_up_to_its_limit,
+           a_range_that_reads_again_is_forgotten, a_range_that_is_written_again_is_forgotten,
+           a_failure_of_the_device_leaves_the_cached_copy_readable,
+           quick_failures_and_shortages_are_not_remembered,
+           a_new_file_does_not_inherit_the_failures_of_its_inode,
+           a_full_table_keeps_the_newest_failures)
