@@ -268,6 +268,8 @@
     X(R143_LOG_IGNORED, "R143", "chain", "a donor's record is restored although a later entry has changed it") \
     X(R144_LOSS_FORGOTTEN, "R144", "chain", "the records of a lost range count as absent")         \
     X(R145_VALUE_REPLACED, "R145", "chain", "a placeholder replaces a value that the joining replica has") \
+    X(R201_REMOVED_FOR_A_VALUE, "R201", "chain", "one corrupt value costs the chain a replica")    \
+    X(R201_SCAN_BELIEVED, "R201", "chain", "a value that was repaired after the scan is called lost") \
     X(R118_LOAD_IGNORED, "R118", "master", "a loaded cluster gets the timeouts of an idle one") \
     X(R119_WAIT_IGNORED, "R119", "chain", "a head admits as much however long commits take")       \
     X(R68_LATE_DISK_ACCUSED, "R68", "master", "a node that waited for its disk is evicted as silent")    \

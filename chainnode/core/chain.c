@@ -211,8 +211,10 @@ static void become_member(struct cn_core *core, struct cn_chain *chain, enum cn_
     bool is_recovered = is_partial && chain->content.is_loss_accepted;
     /* A recovery that has lost the state record cannot tell a member from half a copy. */
     bool is_prefix = is_recovered && chain->content.is_prefix && chain->was_member;
+    if (!was_serving) /* R201: a repair of values has ended when the replica left */
+        chain->proof.suspects_values = cn_awaits_values(chain);
     if (chain->role == CN_ROLE_JOINER &&
-        (chain->proof.needs_values || chain->lost.has_placeholders))
+        (chain->proof.needs_values || chain->proof.suspects_values || chain->lost.has_placeholders))
         cn_proof_want(core, chain);        /* the resync has met corruption */
     if (cn_may_lack_values(core, chain)) { /* R186: nothing else would find what is missing */
         chain->proof.needs_values = true;

@@ -36,9 +36,10 @@ static bool is_others(const struct cn_core *core, const struct cn_chain *chain)
 static bool is_repairing_records(const struct cn_chain *chain)
 {
     const struct cn_lost_records *lost = &chain->lost;
-    bool awaits_verification = cn_is_serving(chain) && chain->proof.is_rotten &&
-                               cn_lost_records_are_located(chain) &&
-                               (chain->proof.is_outdated || chain->proof.is_running);
+    bool awaits_verification =
+        cn_is_serving(chain) &&
+        (cn_lost_records_are_located(chain) || chain->proof.suspects_values) &&
+        (chain->proof.is_outdated || chain->proof.is_running);
     return (lost->has_deficit || lost->has_bad_table || awaits_verification) && !lost->is_lost;
 }
 

@@ -1,5 +1,6 @@
 #include "chainnode/core/integrity/lost_records.h"
 
+#include "base/features.h"
 #include "chainnode/core/format/gap_log.h"
 #include "chainnode/core/format/gaps.h"
 #include "chainnode/core/format/loss_record.h"
@@ -165,6 +166,14 @@ static void found_all(struct cn_core *core, struct cn_chain *chain,
     cn_chain_changed(chain);
 }
 
+bool cn_lacks_few_values(const struct cn_verified *verified)
+{
+    struct cn_verified rest = *verified;
+    rest.damaged -= verified->lost_values;
+    return verified->lost_values > 0 && verified->lost_values <= CN_VALUE_GAPS_MAX &&
+           cn_verified_has_records(&rest);
+}
+
 void cn_lost_records_found(struct cn_core *core, struct cn_chain *chain,
                            const struct cn_verified *verified)
 {
@@ -207,7 +216,10 @@ void cn_lost_records_found(struct cn_core *core, struct cn_chain *chain,
     lost->hopeless_epoch = 0;
     lost->is_lost =
         lost->is_lost || (!is_summed && !lost->has_bad_table && chain->row.members_count == 1);
-    lost->due_us = core->now_us + (chain->row.members_count > 1 ? WITH_OTHERS_US : 0);
+    bool may_be_replaced =
+        chain->row.members_count > 1 &&
+        !(cn_lacks_few_values(verified) && cn_values_are_repaired_in_place(core, chain));
+    lost->due_us = core->now_us + (may_be_replaced ? WITH_OTHERS_US : 0);
     CN_DAMAGE(core)->records_due_us = core->now_us;
 }
 
@@ -218,8 +230,20 @@ bool cn_lost_records_are_located(const struct cn_chain *chain)
 
 bool cn_lacks_records(const struct cn_chain *chain)
 {
-    return cn_is_serving(chain) &&
-           (chain->proof.is_rotten || chain->lost.found.count > 0 || cn_losses_are_open(chain));
+    return cn_is_serving(chain) && (chain->proof.is_rotten || chain->proof.suspects_values ||
+                                    chain->lost.found.count > 0 || cn_losses_are_open(chain));
+}
+
+bool cn_values_are_repaired_in_place(const struct cn_core *core, const struct cn_chain *chain)
+{
+    return core->features >= FEATURES_LOSSES && cn_is_serving(chain) &&
+           chain->row.members_count > 1 && !chain->content.is_loss_accepted &&
+           !chain->content.is_relative && !PLANTED(R201_REMOVED_FOR_A_VALUE);
+}
+
+bool cn_awaits_values(const struct cn_chain *chain)
+{
+    return chain->proof.suspects_values || (chain->lost.found.count > 0 && !chain->lost.is_lost);
 }
 
 void cn_lost_records_apply(struct cn_core *core, struct cn_chain *chain,

@@ -23,6 +23,13 @@ void cn_lost_records_free(struct cn_chain *chain);
 bool cn_lost_records_are_located(const struct cn_chain *chain);
 /* Whether the replica serves although it, or its whole chain, lacks records or values. */
 bool cn_lacks_records(const struct cn_chain *chain);
+/* Whether the replica has all its records, and lacks some values: no more than one round of repair
+ * can fetch. */
+bool cn_lacks_few_values(const struct cn_verified *verified);
+/* Whether a few corrupt values are fetched while the replica stays in its chain (R201). */
+bool cn_values_are_repaired_in_place(const struct cn_core *core, const struct cn_chain *chain);
+/* Whether it has corrupt values for which the other nodes have not all been asked yet. */
+bool cn_awaits_values(const struct cn_chain *chain);
 /* An entry is applied. If it touches a salvaged gap, or has skipped a corrupt record, the sum no
  * longer says which records belong there: a repair could bring back one that this entry deletes. */
 void cn_lost_records_apply(struct cn_core *core, struct cn_chain *chain,

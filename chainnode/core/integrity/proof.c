@@ -41,7 +41,8 @@ void cn_proof_drop(struct cn_core *core, struct cn_chain *chain)
     take_back(core, chain);
     cn_changes_release(&chain->proof.changes);
     cn_ranges_release(&chain->proof.ranges);
-    chain->proof = (struct cn_proof){0};
+    /* A resync keeps values unread (R45). */
+    chain->proof = (struct cn_proof){.suspects_values = chain->proof.suspects_values};
 }
 
 void cn_proof_change(struct cn_chain *chain, unsigned family, struct slice key,
@@ -71,8 +72,8 @@ bool cn_may_lack_values(const struct cn_core *core, const struct cn_chain *chain
 
 bool cn_proof_is_in_doubt(const struct cn_chain *chain)
 {
-    return cn_is_serving(chain) &&
-           (chain->proof.is_rotten || chain->proof.is_disputed || chain->lost.found.count > 0);
+    return cn_is_serving(chain) && (chain->proof.is_rotten || chain->proof.is_disputed ||
+                                    chain->proof.suspects_values || chain->lost.found.count > 0);
 }
 
 static enum cn_depth depth_of(const struct cn_core *core, const struct cn_chain *chain)

@@ -56,7 +56,7 @@ bool cn_keep(struct cn_core *core, struct cn_chain *chain, const struct cn_updat
     /* A record whose value is corrupt is kept all the same, and then repaired (R60). */
     cn_state_load_value(core, chain, update->bucket, update->key, before);
     if (cn_object_state_lacks_value(before) && cn_is_serving(chain))
-        cn_unreadable(core, chain, false, ERR_CORRUPT);
+        cn_value_unreadable(core, chain);
     struct cn_object_state kept = *before;
     if (!is_last)
         kept.kind |= CN_VERSION_SHOWN;

@@ -7,6 +7,7 @@
 #include "chainnode/core/format/gaps.h"
 #include "chainnode/core/format/object_key.h"
 #include "chainnode/core/format/rows_codec.h"
+#include "chainnode/core/integrity/lost_records.h"
 #include "chainnode/core/integrity/proof.h"
 #include "chainnode/core/objects/object.h"
 #include "chainnode/core/objects/versions.h"
@@ -203,7 +204,9 @@ static void answer_lost_value(struct cn_core *core, struct cn_chain *chain, uint
     const struct cn_lost_records *lost = &chain->lost;
     bool is_new = lost->found.count < CN_VALUE_GAPS_MAX &&
                   cn_gaps_find(&lost->found, CN_FAMILY_OBJECTS, cn_key_slice(&key)) == NULL;
-    if (is_new || core->features < FEATURES_LOSSES)
+    if (is_new && cn_values_are_repaired_in_place(core, chain))
+        cn_value_unreadable(core, chain);
+    else if (is_new || core->features < FEATURES_LOSSES)
         cn_rotten(core, chain, false, "a requested value cannot be read");
     if (is_new && !chain->proof.is_running)
         cn_proof_want_now(core, chain);

@@ -27,11 +27,12 @@
 enum { LOOK_AGAIN_US = 1000000, ASK_AGAIN_US = 10000000 };
 /* The driver drops a corrupt block within seconds of a verification, unless its rebuild fails. */
 enum { BLOCK_WAIT_US = 600000000 };
+enum { SETTLE_US = 100000 };
 enum { MEND_RECORDS = 1024, MEND_PAUSE_US = 5000 };
 
 #define OWN_GAPS UINT32_MAX
 
-enum phase { PHASE_HISTORY, PHASE_ASKING, PHASE_CHOSEN, PHASE_PAUSED };
+enum phase { PHASE_HISTORY, PHASE_ASKING, PHASE_SETTLING, PHASE_CHOSEN, PHASE_PAUSED };
 
 struct cn_record_repair {
     struct cn_chain *chain;
@@ -44,7 +45,8 @@ struct cn_record_repair {
     bool is_donor_needed;     /* it has offered a record that this replica lacks */
     bool is_donor_corrupt;    /* it says that its own replica is */
     uint32_t corrupt_members; /* other replicas of the chain that have said so */
-    bool was_unanswered;      /* a node that the map calls alive did not answer */
+    bool was_unanswered;      /* a node that the map calls alive did not answer, or lags behind */
+    uint64_t members_lsn;     /* the highest position at which another replica has answered */
     uint32_t gap;             /* the gap that the donor is asked for */
     struct buf *cursor;       /* the first key that it is asked for */
     /* Not empty: the gap is a kept record, and the donor is asked for the key that it had before.
@@ -161,6 +163,31 @@ static void send_fetch(struct cn_core *core, const struct cn_record_repair *repa
                                     .is_spare = is_spare};
 }
 
+/* R201: the replica stays, so the chain has gone on while it was scanned and the others were asked.
+ */
+static bool lacks_only_values(const struct cn_record_repair *repair)
+{
+    return repair->loss == OWN_GAPS && !repair->chain->proof.is_rotten;
+}
+
+/* Whether a value of the last verification was repaired, replaced or deleted since, or was found
+ * after this round had begun. */
+static bool are_values_outdated(struct cn_core *core, const struct cn_record_repair *repair)
+{
+    const struct cn_gaps *found = &repair->chain->lost.found;
+    bool is_outdated = false;
+    for (uint32_t i = 0; i < found->count && !is_outdated; i++) {
+        unsigned family = found->items[i].family;
+        struct slice key = buf_slice(found->items[i].from);
+        struct buf *record = NULL;
+        is_outdated = cn_gaps_find(&repair->gaps, family, key) == NULL ||
+                      (kv_get(&core->kv, family, key, &record) == ERR_OK &&
+                       (record == NULL || cn_record_is_intact(family, key, buf_slice(record))));
+        buf_unref(record);
+    }
+    return is_outdated && !PLANTED(R201_SCAN_BELIEVED);
+}
+
 static void end_in_vain(struct cn_core *core, struct cn_record_repair *repair)
 {
     struct cn_chain *chain = repair->chain;
@@ -179,8 +206,9 @@ static void end_in_vain(struct cn_core *core, struct cn_record_repair *repair)
         }
         return;
     }
-    if (!lost->was_head && chain->applied.lsn != lost->verified_lsn) {
-        /* Another head may have replaced records in the gaps: the deficit is out of date. */
+    /* Another head may have replaced records in the gaps: then the deficit is out of date. */
+    if (lacks_only_values(repair) ? are_values_outdated(core, repair)
+                                  : !lost->was_head && chain->applied.lsn != lost->verified_lsn) {
         lost->has_deficit = false;
         cn_proof_want_now(core, chain);
         return;
@@ -192,7 +220,12 @@ static void end_in_vain(struct cn_core *core, struct cn_record_repair *repair)
         if (lost->deficit.rows == 0 && chain->proof.is_rotten && core->features >= FEATURES_LOSSES)
             cn_proof_want_now(core, chain); /* lost values alone stop no resync (R145) */
     }
+    if (!lost->is_lost && lacks_only_values(repair)) {
+        chain->is_state_dirty = true; /* see cn_trust_write */
+        cn_chain_touch(core, chain);
+    }
     lost->is_lost = true;
+    cn_chain_changed(chain);
     if (repair->corrupt_members + 1 == chain->row.members_count && repair->epoch == chain->epoch)
         lost->hopeless_epoch = chain->epoch;
     else if (lost->ranges.count > 0)
@@ -220,6 +253,11 @@ static void ask_next(struct cn_core *core, struct cn_record_repair *repair)
         CN_DAMAGE(core)->losses_due_us = core->now_us;
         if (repair->loss == OWN_GAPS)
             chain->lost.is_lost = false; /* the next round finds out what is */
+        return;
+    }
+    if (lacks_only_values(repair)) {
+        repair->phase = PHASE_SETTLING;
+        CN_DAMAGE(core)->records_due_us = core->now_us;
         return;
     }
     if (repair->loss == OWN_GAPS)
@@ -316,6 +354,12 @@ void cn_recv_records_fetched(struct cn_core *core, const struct cn_event *event)
         return;
     }
     repair->is_donor_corrupt = fetched->is_corrupt;
+    if (lacks_only_values(repair) && fetched->has_position &&
+        cn_row_has_member(&repair->chain->row, event->node)) {
+        if (fetched->position.lsn > repair->members_lsn)
+            repair->members_lsn = fetched->position.lsn;
+        repair->was_unanswered |= fetched->position.lsn < repair->chain->lost.verified_lsn;
+    }
     while (cn_sync_next(&records, &key, &value))
         if (take_record(core, repair, fetched, key, value))
             repair->is_donor_needed = true;
@@ -329,8 +373,24 @@ void cn_recv_records_fetched(struct cn_core *core, const struct cn_event *event)
         end_donor(core, repair);
 }
 
+/* A replica that is ahead may have lacked the value only because an entry has replaced it. */
+static void end_when_settled(struct cn_core *core, struct cn_record_repair *repair)
+{
+    if (repair->chain->settled.lsn < repair->members_lsn && repair->chain->epoch == repair->epoch) {
+        CN_DAMAGE(core)->records_due_us = core->now_us + SETTLE_US;
+        return;
+    }
+    repair->was_unanswered |= repair->chain->settled.lsn < repair->members_lsn;
+    end_in_vain(core, repair);
+    cn_record_repair_free(core);
+}
+
 static void pursue(struct cn_core *core, struct cn_record_repair *repair)
 {
+    if (repair->phase == PHASE_SETTLING) {
+        end_when_settled(core, repair);
+        return;
+    }
     if (repair->phase == PHASE_PAUSED)
         repair->phase = PHASE_CHOSEN;
     if (repair->phase == PHASE_HISTORY) {

@@ -1,5 +1,6 @@
 #include "chainnode/core/replica/rotten.h"
 
+#include "chainnode/core/integrity/lost_records.h"
 #include "chainnode/core/integrity/proof.h"
 #include "chainnode/core/integrity/sync_state.h"
 #include "chainnode/core/replica/key_log.h"
@@ -56,4 +57,18 @@ void cn_unreadable(struct cn_core *core, struct cn_chain *chain, bool is_lossy, 
     }
     cn_rotten(core, chain, is_lossy, "records of this chain cannot be read here");
     cn_proof_want(core, chain);
+}
+
+void cn_value_unreadable(struct cn_core *core, struct cn_chain *chain)
+{
+    if (!cn_values_are_repaired_in_place(core, chain)) {
+        cn_unreadable(core, chain, false, ERR_CORRUPT);
+        return;
+    }
+    if (cn_try_is_void(core) || chain->proof.suspects_values)
+        return;
+    chain->proof.suspects_values = true;
+    cn_chain_changed(chain);
+    core->is_beat_wanted = true;
+    cn_proof_want_now(core, chain);
 }

@@ -13,5 +13,8 @@ void cn_rotten_again(const struct cn_core *core, struct cn_chain *chain);
 /* A walk or a row could not be read. Damage is this chain's, and its extent is found out at once;
  * any other error is the whole disk's. */
 void cn_unreadable(struct cn_core *core, struct cn_chain *chain, bool is_lossy, enum err err);
+/* The value of an intact record is corrupt. A verification finds out which values are, and the
+ * replica counts as corrupt only if it cannot repair them in place (R201). */
+void cn_value_unreadable(struct cn_core *core, struct cn_chain *chain);
 
 #endif

@@ -2,6 +2,7 @@
 
 #include "base/features.h"
 #include "chainnode/core/integrity/bad_chunks.h"
+#include "chainnode/core/integrity/lost_records.h"
 #include "chainnode/core/integrity/proof.h"
 #include "chainnode/core/replica/heirs.h"
 #include "chainnode/core/replica/shares.h"
@@ -22,9 +23,7 @@ static uint32_t loss_flags(const struct cn_chain *chain)
 {
     bool is_open = cn_losses_are_open(chain);
     uint32_t flags = is_open || chain->lost.is_lost ? WIRE_REPORT_LOST | WIRE_REPORT_SEEKS : 0U;
-    return !chain->proof.is_rotten && (is_open || chain->lost.found.count > 0)
-               ? flags | WIRE_REPORT_CORRUPT
-               : flags;
+    return !chain->proof.is_rotten && cn_lacks_records(chain) ? flags | WIRE_REPORT_CORRUPT : flags;
 }
 
 /* A disk that is full now may have room when it joins. */
@@ -59,7 +58,7 @@ static uint32_t report_flags(const struct cn_core *core, const struct cn_chain *
         flags |= WIRE_REPORT_ROTTEN | WIRE_REPORT_UNCHECKED;
     else if (core->options.has_lost_values && chain->proof.needs_values && cn_is_serving(chain))
         flags |= WIRE_REPORT_UNCHECKED;
-    else if (chain->proof.is_proven && cn_is_serving(chain) &&
+    else if (chain->proof.is_proven && cn_is_serving(chain) && !cn_awaits_values(chain) &&
              (chain->proof.has_read_values || cn_repair_is_on(core)))
         flags |= WIRE_REPORT_PROVEN;
     if (chain->role != CN_ROLE_NONE && CN_BAD_CHUNKS(chain)->count > 0)

@@ -6,6 +6,7 @@
 #include "chainnode/core/format/rows_sum.h"
 #include "chainnode/core/integrity/bad_chunks.h"
 #include "chainnode/core/integrity/content.h"
+#include "chainnode/core/integrity/lost_records.h"
 #include "chainnode/core/integrity/structs.h"
 #include "chainnode/core/integrity/sync_rows.h"
 #include "chainnode/core/integrity/verify.h"
@@ -53,8 +54,12 @@ void cn_trust_write(const struct cn_core *core, struct cn_chain *chain, struct k
     bool is_serving = cn_is_serving(chain);
     trust->is_resumable = target->is_catching_up && chain->is_syncing;
     if (is_serving) {
+        /* R201: a slow bad sector has its replica removed as hung, which must cost no resync. */
+        bool is_being_repaired =
+            cn_awaits_values(chain) && cn_values_are_repaired_in_place(core, chain);
         trust->is_damaged =
-            (chain->proof.is_rotten || chain->lost.found.count > 0) && cn_catch_up_is_on(core);
+            (chain->proof.is_rotten || (chain->lost.found.count > 0 && !is_being_repaired)) &&
+            cn_catch_up_is_on(core);
         if (chain->apply_emitted >= chain->content.copied_lsn)
             trust->is_unverified = false;
     }

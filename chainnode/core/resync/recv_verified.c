@@ -76,13 +76,15 @@ static bool has_too_many_bad(const struct cn_core *core, const struct cn_chain *
            chain->row.members_count > 1;
 }
 
-/* R145: a resync would not bring back these values, so they are no reason for one. */
+/* These values are no reason for a resync: it would not bring them back (R145), or they are few
+ * enough for one round of repair (R201). */
 static uint64_t tolerated_values(const struct cn_core *core, const struct cn_chain *chain,
                                  const struct cn_verified *verified)
 {
     if (core->features < FEATURES_LOSSES || chain->content.is_loss_accepted)
         return 0;
-    return chain->lost.is_lost ? verified->lost_values : verified->placeholders;
+    bool are_few = cn_lacks_few_values(verified) && cn_values_are_repaired_in_place(core, chain);
+    return chain->lost.is_lost || are_few ? verified->lost_values : verified->placeholders;
 }
 
 static void judge(struct cn_core *core, struct cn_chain *chain, const struct cn_verified *verified)
@@ -111,10 +113,21 @@ static void judge(struct cn_core *core, struct cn_chain *chain, const struct cn_
     proven(core, chain, verified->has_values);
 }
 
-/* A scrub has found corruption. A resync that has begun may have kept those values unread (R45),
- * so they are read as soon as the replica serves. */
-static void distrust_stale_replica(struct cn_chain *chain)
+/* The result of a scrub. A resync that has begun may have kept corrupt values unread (R45), so they
+ * are read as soon as the replica serves. A few of them cost it no full resync (R201). */
+static void judge_stale_replica(const struct cn_core *core, struct cn_chain *chain,
+                                const struct cn_verified *verified)
 {
+    if (!cn_catch_up_is_on(core) || !verified->has_chain || verified->is_syncing)
+        return;
+    bool has_chunks = verified->chunks_missing == 0 && !cn_has_unexpected_owners(chain, verified);
+    if (has_chunks && cn_verified_has_records(verified))
+        return;
+    if (has_chunks && cn_lacks_few_values(verified) && core->features >= FEATURES_LOSSES &&
+        chain->row.replicas > 1) {
+        chain->proof.suspects_values = true;
+        return;
+    }
     if (chain->role == CN_ROLE_JOINER && chain->target.sync != 0 && !chain->trust.is_damaged)
         chain->proof.needs_values = true;
     chain->trust.is_damaged = true;
@@ -191,15 +204,16 @@ void cn_recv_verified(struct cn_core *core, const struct cn_event *event)
             cn_bad_chunks_found(core, chain, event->verified, event->token);
             cn_lost_records_found(core, chain, event->verified);
         }
+        if (is_asked && chain->proof.suspects_values && !chain->proof.is_outdated) {
+            chain->proof.suspects_values = false;
+            cn_chain_changed(chain);
+        }
         judge(core, chain, event->verified);
         if (is_asked)
             keep_ranges(core, chain, event->verified);
     } else if (is_heard) {
         note_corrupt_chunks(core, chain, event->verified);
-        if (cn_catch_up_is_on(core) && event->verified->has_chain && !event->verified->is_syncing &&
-            (!cn_verified_has_records(event->verified) || event->verified->chunks_missing > 0 ||
-             cn_has_unexpected_owners(chain, event->verified)))
-            distrust_stale_replica(chain);
+        judge_stale_replica(core, chain, event->verified);
     }
     if (!is_asked)
         return;

@@ -4,6 +4,7 @@
 #include "chainnode/core/format/rows_codec.h"
 #include "chainnode/core/format/rows_sum.h"
 #include "chainnode/core/integrity/content.h"
+#include "chainnode/core/integrity/lost_records.h"
 #include "chainnode/core/integrity/proof.h"
 #include "chainnode/core/integrity/sync_rows.h"
 #include "chainnode/core/integrity/sync_state.h"
@@ -241,30 +242,41 @@ static void end_at_damage(struct cn_core *core, struct cn_chain *chain, const st
     source->step = step;
     source->cursor = *key;
     cn_entries_trim(core, chain);
+    bool is_lossy = may_hide_objects(core, cn_sync_family(step), key);
+    if (!is_lossy && cn_sync_family(step) == CN_FAMILY_OBJECTS &&
+        cn_values_are_repaired_in_place(core, chain))
+        return; /* R201: see look_at_damage */
     cn_sync_damage(
         core, chain, cn_sync_family(step), cn_key_slice(key),
         "the resync is blocked. If the chain has other replicas, stop this node until they have "
         "finished it, then start it again; else delete or replace the object that cannot be read");
     if (cn_sums_are_asked(core))
-        cn_rotten(core, chain, may_hide_objects(core, cn_sync_family(step), key),
-                  "a record cannot be read here");
+        cn_rotten(core, chain, is_lossy, "a record cannot be read here");
 }
 
-/* Deleted, replaced, or readable after all: the copy begins again. */
+/* Deleted, replaced, repaired, readable after all, or lost and sent as a placeholder (R145): the
+ * copy begins again. The joiner keeps what it has (R45). */
 static void look_at_damage(struct cn_core *core, struct cn_chain *chain)
 {
     const struct cn_source *source = &chain->source;
+    unsigned family = cn_sync_family(source->step);
+    struct slice key = cn_key_slice(&source->cursor);
     struct buf *value = NULL;
-    enum err err =
-        kv_get(&core->kv, cn_sync_family(source->step), cn_key_slice(&source->cursor), &value);
+    enum err err = kv_get(&core->kv, family, key, &value);
+    if (err == ERR_CORRUPT && !chain->proof.is_rotten)
+        value = cn_sync_placeholder(core, family, key);
+    bool can_be_sent = err == ERR_OK || value != NULL;
     buf_unref(value);
-    if (err == ERR_OK) {
+    if (can_be_sent) {
         cn_source_end(chain);
         cn_chain_changed(chain);
         chain->proof.again_us = 0;
         want_copy(core, chain);
-    } else if (err != ERR_CORRUPT)
+    } else if (err != ERR_CORRUPT) {
         cn_disk_failed(core, err);
+    } else if (!chain->proof.is_rotten && !cn_awaits_values(chain)) {
+        cn_value_unreadable(core, chain);
+    }
 }
 
 static bool is_summed_now(const struct cn_chain *chain)

@@ -200,6 +200,7 @@ static void accept_begin(struct cn_core *core, struct cn_chain *chain,
                          const struct wire_sync_begin *begin)
 {
     struct cn_target *target = &chain->target;
+    chain->proof.suspects_values = cn_awaits_values(chain);
     cn_lost_records_forget(core, chain);
     /* The resync brings the source's orders. After chain-restart-from, one of this copy may name
      * the chunks of an object that exists again. */

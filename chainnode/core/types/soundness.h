@@ -28,9 +28,11 @@ struct cn_proof {
     bool is_outdated;     /* the newest walk has missed something that a repair waits for or did */
     bool has_read_values; /* the walk that set `is_proven` has verified every chunk */
     bool needs_values;    /* chunks make it rotten: only a walk that reads them can end that */
-    uint64_t again_us;    /* no walk begins before */
-    uint64_t pause_us;    /* after the last one that found damage */
-    uint64_t paused_us;   /* when that pause began */
+    bool
+        suspects_values; /* a read has met a corrupt value that no verification has listed (R201) */
+    uint64_t again_us;   /* no walk begins before */
+    uint64_t pause_us;   /* after the last one that found damage */
+    uint64_t paused_us;  /* when that pause began */
     struct cn_changes changes; /* since the walk was asked for */
     struct cn_ranges ranges;   /* current sums, while the chain is copied from here */
 };

@@ -372,7 +372,7 @@ bool cn_admit_value(struct cn_core *core, struct cn_chain *chain,
     if (!admission->has_corrupt_value)
         return true;
     if (!chain->proof.is_rotten && chain->lost.found.count == 0)
-        cn_unreadable(core, chain, false, ERR_CORRUPT);
+        cn_value_unreadable(core, chain);
     if (admission->conn != 0)
         refuse_as_corrupt(core, chain, admission);
     return false;

@@ -49,6 +49,13 @@ static bool has_lost_value(uint32_t node)
     return (world->nodes[node].flags[0] & WIRE_REPORT_CORRUPT) != 0;
 }
 
+static bool loses_fetches(struct world *of, const struct world_message *message, void *context)
+{
+    (void)of;
+    (void)context;
+    return message->message.type != WIRE_RECORDS_FETCH;
+}
+
 START_TEST(listings_stats_conditions_overwrites_and_deletions_read_no_value)
 {
     for (uint32_t node = 1; node <= 2; node++) {
@@ -163,9 +170,11 @@ START_TEST(a_value_that_turns_corrupt_beside_a_lost_one_is_not_called_lost)
 {
     lose_a_everywhere();
     lose_value(2, "b");
+    world->filter = loses_fetches;
     assert_refused(world, world_get(world, 0, "b"), ERR_NOT_READY);
     world_advance(world, 1000000);
     assert_refused(world, world_get(world, 0, "b"), ERR_NOT_READY);
+    world->filter = NULL;
     settle();
     settle();
     assert_only_a_is_lost(2);
@@ -212,8 +221,8 @@ START_TEST(a_replica_that_was_removed_for_a_lost_value_gets_it_back)
     world_row_push(world, 0, "1", 2);
     settle();
     ck_assert(world->rows[0].is_synced);
-    ck_assert(world_same_rows(world, 0, 1, 2));
     reconfigure("12");
+    ck_assert(world_same_rows(world, 0, 1, 2));
     assert_value(world, world_get(world, 0, "a"), small);
 }
 END_TEST
@@ -279,13 +288,6 @@ START_TEST(a_lost_value_stops_no_resync_and_returns_with_a_donor)
 }
 END_TEST
 
-static bool loses_fetches(struct world *of, const struct world_message *message, void *context)
-{
-    (void)of;
-    (void)context;
-    return message->message.type != WIRE_RECORDS_FETCH;
-}
-
 START_TEST(a_placeholder_does_not_replace_the_value_of_the_joining_replica)
 {
     lose_the_last_a();
@@ -298,6 +300,154 @@ START_TEST(a_placeholder_does_not_replace_the_value_of_the_joining_replica)
     world_scrub(world, 2, 0); /* it is corrupt, so the resync compares whole values */
     resync(2, "12");
     assert_value(world, world_get(world, 0, "a"), small);
+}
+END_TEST
+
+/* ---- beside other replicas (R201) ---- */
+
+static bool was_alarm(const char *kind)
+{
+    return strstr(text_cstr(&world->alarms), kind) != NULL;
+}
+
+static void assert_repaired_in_place(void)
+{
+    ck_assert_msg(!was_alarm("ROTTEN") && !was_alarm("LOST"), "%s", text_cstr(&world->alarms));
+    ck_assert(!has_lost_value(1) && !has_lost_value(2) && world_same_rows(world, 0, 1, 2));
+}
+
+START_TEST(corrupt_values_on_the_head_and_the_tail_cost_no_replica)
+{
+    lose_value(1, "a");
+    lose_value(2, "b");
+    world_scrub(world, 1, 0);
+    assert_refused(world, world_get(world, 0, "b"), ERR_NOT_READY);
+    world_advance(world, 300000);
+    assert_value(world, world_get(world, 0, "b"), small);
+    assert_repaired_in_place();
+}
+END_TEST
+
+START_TEST(a_replica_that_awaits_a_value_takes_writes_and_replaces_nobody)
+{
+    world->filter = loses_fetches;
+    for (uint32_t node = 1; node <= 2; node++) {
+        lose_value(node, node == 1 ? "a" : "b");
+        world_scrub(world, node, 0);
+        world_advance(world, 300000);
+        ck_assert(has_lost_value(node) && (world->nodes[node].flags[0] & WIRE_REPORT_PROVEN) == 0);
+    }
+    expect(world_put(world, 0, "a", large), ERR_OK);
+    expect(world_delete(world, 0, "b"), ERR_OK);
+    world->filter = NULL;
+    settle();
+    assert_value(world, world_get(world, 0, "a"), large);
+    assert_refused(world, world_get(world, 0, "b"), ERR_NO_KEY);
+    assert_repaired_in_place();
+}
+END_TEST
+
+START_TEST(a_value_that_is_replaced_after_the_scan_is_not_called_lost)
+{
+    world->filter = loses_fetches;
+    lose_value(1, "a");
+    world_scrub(world, 1, 0);
+    world->nodes[1].is_verifier_held = true;
+    expect(world_put(world, 0, "a", large), ERR_OK);
+    world->filter = NULL;
+    settle();
+    world->nodes[1].is_verifier_held = false;
+    settle();
+    assert_repaired_in_place();
+}
+END_TEST
+
+START_TEST(a_donor_that_lags_behind_is_asked_again)
+{
+    world->nodes[1].are_stores_late = true;
+    uint64_t put = world_put(world, 0, "a", large);
+    world->nodes[2].are_stores_held = true;
+    world_run(world);
+    world->nodes[1].are_stores_held = true;
+    world->nodes[2].are_stores_held = false;
+    expect(put, ERR_OK);
+    lose_value(2, "a");
+    world_scrub(world, 2, 0);
+    world_advance(world, 500000);
+    ck_assert(has_lost_value(2));
+    world->nodes[1].are_stores_held = false;
+    settle();
+    assert_repaired_in_place();
+}
+END_TEST
+
+START_TEST(a_resync_goes_on_when_its_source_has_repaired_a_value)
+{
+    lose_value(2, "a");
+    world_row_push(world, 0, "12", 3);
+    settle();
+    ck_assert(world->rows[0].is_synced && world_same_rows(world, 0, 2, 3));
+    assert_repaired_in_place();
+}
+END_TEST
+
+START_TEST(a_resync_goes_on_when_its_source_has_asked_for_a_value_in_vain)
+{
+    lose_value(1, "a");
+    lose_value(2, "a");
+    world_row_push(world, 0, "12", 3);
+    settle();
+    ck_assert(world->rows[0].is_synced && !was_alarm("ROTTEN"));
+    assert_only_a_is_lost(2);
+}
+END_TEST
+
+/* A slow bad sector has its replica removed as hung, before or after the scrub has ended. */
+START_TEST(a_corrupt_value_costs_a_returning_replica_no_full_resync)
+{
+    struct cn_resyncs resyncs;
+    for (unsigned is_stale = 0; is_stale <= 1; is_stale++) {
+        world->filter = loses_fetches;
+        if (is_stale)
+            reconfigure("1");
+        lose_value(2, "a");
+        world_scrub(world, 2, 0);
+        world_advance(world, 300000);
+        reconfigure("1");
+        world->filter = NULL;
+        resync(2, "12");
+        assert_repaired_in_place();
+        cn_core_resyncs(world->nodes[2].core, &resyncs);
+        ck_assert_uint_eq(resyncs.by_reason[WIRE_RESYNC_DAMAGED], 0);
+    }
+}
+END_TEST
+
+START_TEST(too_many_corrupt_values_call_for_a_resync)
+{
+    char key[16];
+    for (unsigned i = 0; i <= CN_VALUE_GAPS_MAX; i++)
+        expect(world_put(world, 0, text_format(key, sizeof key, "%u", i), small), ERR_OK);
+    settle();
+    for (unsigned i = 0; i <= CN_VALUE_GAPS_MAX; i++)
+        lose_value(2, text_format(key, sizeof key, "%u", i));
+    world_scrub(world, 2, 0);
+    world_advance(world, 300000);
+    ck_assert(is_corrupt(2));
+}
+END_TEST
+
+START_TEST(a_remembered_failure_loses_no_value)
+{
+    lose_value(1, "a");
+    lose_value(2, "a");
+    world_has_unconfirmed_failures = true;
+    world_scrub(world, 2, 0);
+    settle();
+    ck_assert(has_lost_value(2) && !was_alarm("LOST"));
+    world_has_unconfirmed_failures = false;
+    world_advance(world, 12000000);
+    assert_only_a_is_lost(2);
 }
 END_TEST
 
@@ -316,6 +466,15 @@ int main(void)
         a_lost_value_of_a_pending_entry_costs_only_its_object,
         a_lost_value_stops_no_resync_and_returns_with_a_donor,
         a_placeholder_does_not_replace_the_value_of_the_joining_replica,
+        corrupt_values_on_the_head_and_the_tail_cost_no_replica,
+        a_replica_that_awaits_a_value_takes_writes_and_replaces_nobody,
+        a_value_that_is_replaced_after_the_scan_is_not_called_lost,
+        a_donor_that_lags_behind_is_asked_again,
+        a_resync_goes_on_when_its_source_has_repaired_a_value,
+        a_resync_goes_on_when_its_source_has_asked_for_a_value_in_vain,
+        a_corrupt_value_costs_a_returning_replica_no_full_resync,
+        too_many_corrupt_values_call_for_a_resync,
+        a_remembered_failure_loses_no_value,
     };
     return fixture_run("chain_small_values", tests, ARRAY_COUNT(tests), set_up);
 }
