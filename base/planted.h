@@ -381,6 +381,10 @@
     X(R111_HOLDER_GIVEN_UP, "R111", "master", "a holder is replaced although too few others can rebuild its slot") \
     X(R156_NOBODY_EXPECTED, "R156", "master", "the data of a host that reboots is rebuilt at once") \
     X(R157_REPAIR_FILLS_DISK, "R157", "master", "a repair goes on into the space that clients need") \
+    X(R197_BUSY_PASSED_OVER, "R197", "master", "a chain takes a worse node because the best one is busy") \
+    X(R198_NOBODY_AWAITED, "R198", "master", "a member that is away is replaced at once") \
+    X(R199_LONG_COPY_STAYS, "R199", "master", "a replica that returns waits behind the copy to an empty disk") \
+    X(R199_NO_PAUSE, "R199", "master", "a joiner that was cancelled is chosen again at once") \
     X(R112_RELEASED_EARLY, "R112", "master", "former holders are released while a slot is unavailable") \
     X(R113_RETIRED_IN_USE, "R113", "master", "a coding group that still has fragments is retired") \
     X(R114_GROUPS_FROM_BACKUP, "R114", "master", "restored masters take the coding groups from the backup") \

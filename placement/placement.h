@@ -2,7 +2,7 @@
  *
  * What it is: pure functions over small arrays; equal inputs give equal outputs on every machine.
  * What it is not: the map itself. Chains are rows in the master's state; what is here only
- * generates them, ranks servers for a vacancy and plans moves. Anyone may call it; nothing is kept
+ * generates them and plans moves. Anyone may call it; nothing is kept
  * between calls.
  *
  * A *map* is a flat array of node ids: row c is members[c * replicas .. c * replicas + replicas),
@@ -63,6 +63,9 @@ uint32_t pl_split_ancestor(uint32_t founded, uint32_t chain, uint32_t splits);
 uint32_t pl_zone_shared(struct slice a, struct slice b);
 /* The same for two nodes, plus one if they have the same zone and the same host. */
 uint32_t pl_shared_levels(const struct pl_node *a, const struct pl_node *b);
+/* Lower is safer: compares the most levels that the node shares with any one member, and then the
+ * sum over all members. */
+uint32_t pl_shared_rank(const struct pl_node *node, const struct pl_node *members, uint32_t count);
 
 /* ---- shares (quota.c) ---- */
 
@@ -119,29 +122,6 @@ struct pl_balance {
 
 void pl_balance(const struct pl_node *nodes, uint32_t count, uint32_t replicas, uint32_t chains,
                 const uint32_t *members, struct pl_balance *ret_balance);
-
-/* ---- vacancies (rank.c) ---- */
-
-struct pl_candidate {
-    struct pl_node node;
-    uint64_t load;     /* chains that it is a member or joiner of */
-    bool has_data;     /* it has a stale replica of this chain, or a part of one */
-    bool is_complete;  /* that replica is complete and intact */
-    bool may_catch_up; /* and needs only the changes since */
-    uint64_t epoch;    /* with `lsn`, the log position of a complete replica; otherwise 0 */
-    uint64_t lsn;
-    bool lacks_space; /* the chain would nearly fill its disk */
-    bool is_busy;     /* it cannot take a resync now, but will soon */
-};
-
-/* The candidates that are not members, best first: those with space, then fewest shared levels with
- * the members (deepest first), then one that may catch up, then the newest complete replica, then
- * any data, then least load relative to weight, then spread by (chain, node). Left out are nodes of
- * weight 0, busy ones, and those so much worse than a busy one that the chain should wait for it.
- * ret_ids has room for count. Returns how many. */
-uint32_t pl_rank_candidates(uint32_t chain, const struct pl_candidate *candidates, uint32_t count,
-                            const struct pl_node *members, uint32_t members_count,
-                            uint32_t *ret_ids);
 
 /* ---- rebalance (rebalance.c) ---- */
 

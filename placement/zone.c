@@ -47,6 +47,18 @@ uint32_t pl_shared_levels(const struct pl_node *a, const struct pl_node *b)
     return pl_zone_shared(a->zone, b->zone) + (is_same_host ? 1 : 0);
 }
 
+uint32_t pl_shared_rank(const struct pl_node *node, const struct pl_node *members, uint32_t count)
+{
+    uint32_t deepest = 0;
+    uint32_t sum = 0;
+    for (uint32_t i = 0; i < count; i++) {
+        uint32_t shared = pl_shared_levels(node, &members[i]);
+        deepest = shared > deepest ? shared : deepest;
+        sum += shared;
+    }
+    return deepest << 16 | sum;
+}
+
 /* A hash of the node's domain at that level; 0 if it shares the domain with no other node. */
 static uint64_t domain_key(const struct pl_node *node, uint32_t level)
 {

@@ -13,6 +13,7 @@
 #include "config_master/core/admin/request.h"
 #include "config_master/core/beat.h"
 #include "config_master/core/coding/coding.h"
+#include "config_master/core/leader/absences.h"
 #include "config_master/core/leader/activation.h"
 #include "config_master/core/leader/books.h"
 #include "config_master/core/leader/committed_time.h"
@@ -25,7 +26,6 @@
 #include "config_master/core/leader/links.h"
 #include "config_master/core/leader/marks.h"
 #include "config_master/core/leader/moves.h"
-#include "config_master/core/leader/patience.h"
 #include "config_master/core/leader/planner.h"
 #include "config_master/core/leader/publish.h"
 #include "config_master/core/leader/quotas.h"
@@ -107,6 +107,7 @@ struct cm_core *cm_core_new(const struct cm_options *options, uint64_t seed, uin
     map_init(&core->lives);
     map_init(&core->conns);
     map_init(&core->stale_copies);
+    map_init(&core->join_pauses);
     map_init(&core->scheduler.waiters);
     core->status = mem_calloc(1, sizeof *core->status);
     core->admin = cm_admin_new();
@@ -129,6 +130,7 @@ void cm_core_free(struct cm_core *core)
     map_free_values(&core->lives);
     map_free_values(&core->conns);
     map_free_values(&core->stale_copies);
+    map_free_values(&core->join_pauses);
     mem_free(core->books);
     mem_free(core->absences);
     mem_free(core->dirty);
@@ -277,7 +279,7 @@ static void on_row(void *context, uint32_t chain, unsigned change_kind)
 {
     struct cm_core *core = context;
     if (change_kind != 0) {
-        cm_patience_row_changed(core, chain);
+        cm_absences_row_changed(core, chain);
         lead_row_change(core, chain, change_kind);
         return;
     }
@@ -285,7 +287,7 @@ static void on_row(void *context, uint32_t chain, unsigned change_kind)
         TRACE(&core->options.trace, "chains-initialized chains=%u replicas=%u",
               core->state->chain_count, core->state->replicas);
     core->founded_us = core->is_leader ? core->now_us : 0;
-    cm_patience_reset(core, true);
+    cm_absences_reset(core, true);
     reset_chains(core);
     cm_replan_all(core);
 }
@@ -296,10 +298,10 @@ static void on_node(void *context, uint32_t id, bool is_registered)
     const struct cm_node *node = cm_state_node(core->state, id);
     cm_coding_node_changed(core, id);
     if (node == NULL) {
-        cm_patience_removed(core, id);
+        cm_absences_removed(core, id);
         cm_detector_removed(core, id);
     } else {
-        cm_patience_node_changed(core, node);
+        cm_absences_node_changed(core, node);
     }
     if (!core->is_leader)
         return; /* the story is told once, and not again when the log is read at a start */
@@ -340,7 +342,7 @@ static void on_drain(void *context, uint32_t id)
 static void on_maintenance(void *context, uint32_t id)
 {
     struct cm_core *core = context;
-    cm_patience_maintained(core, id);
+    cm_absences_maintained(core, id);
     if (!core->is_leader)
         return;
     TRACE(&core->options.trace, "node-maintenance node=%u seconds=%u", id,
@@ -429,7 +431,7 @@ static void on_chains(void *context)
 {
     struct cm_core *core = context;
     cm_books_grow(core);
-    cm_patience_grow(core);
+    cm_absences_grow(core);
     cm_split_ordered(core);
     cm_publish_again(core);
     refuse_old_clients(core);
@@ -464,6 +466,7 @@ static void take_role(struct cm_core *core, uint64_t since_us)
     cm_stop_reset(core);
     cm_quotas_reset(core);
     map_free_values(&core->stale_copies);
+    map_free_values(&core->join_pauses);
     core->joining = (struct cm_joining){0};
     core->admin->heads_due = false;
     core->short_due = core->room_due = false;
@@ -527,7 +530,7 @@ static void on_restore(struct cm_core *core, const struct cm_event *event)
     cm_durability_reset(core);
     cm_time_applied(core);
     cm_quotas_reset(core);
-    cm_patience_reset(core, false);
+    cm_absences_reset(core, false);
     reset_chains(core);
     cm_replan_all(core);
     cm_op_bucket_delete_reset(core);
@@ -588,7 +591,7 @@ static void on_tick(struct cm_core *core)
         return;
     cm_detector_judge(core, true);
     cm_disks_tick(core);
-    cm_patience_tick(core);
+    cm_absences_tick(core);
     cm_replan_tick(core);
     if (cm_space_tick(core))
         cm_moves_changed(core);

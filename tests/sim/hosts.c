@@ -21,6 +21,11 @@ static uint32_t host_of(const struct world *world, uint32_t node)
     return node % (2 + (uint32_t)(mix(world, 0) % 2));
 }
 
+bool hosts_are_shared(const struct world *world, uint32_t node, uint32_t other)
+{
+    return world->options.hosts && host_of(world, node) == host_of(world, other);
+}
+
 static bool is_crowded(const struct world *world, uint32_t node)
 {
     uint64_t period = world->now_us / CROWDED_US;

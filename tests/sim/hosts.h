@@ -16,5 +16,6 @@ void hosts_report(struct sim_process *node, struct wire_heartbeat *beat);
 void hosts_verify(struct world *world);
 /* The most fragments that the usable nodes can hold, with at most `m` on each of several hosts. */
 uint32_t hosts_stripe_width_max(struct world *world, uint32_t m);
+bool hosts_are_shared(const struct world *world, uint32_t node, uint32_t other);
 
 #endif

@@ -69,6 +69,7 @@ struct sim_options {
     uint32_t sessions_max; /* per chain; 0: as shipped */
     bool print;            /* every trace line to standard output */
     bool is_mute;          /* no story is written, not even for its hash */
+    bool counts_costs;     /* a cost does not fail the world (world_cost()) */
     bool check;            /* run the cores' own checks after each step */
     bool stops;            /* R49: the cluster is stopped now and then, whatever the seed says */
     bool readers;          /* R17: all members read, whatever the seed says */
@@ -159,6 +160,7 @@ struct world {
     uint64_t steps;
     bool failed;
     struct text failure;
+    struct text cost; /* the first one, if options.counts_costs */
     struct workload *workload;
     uint64_t short_until_us; /* walks of a store may end early, as if there were no more rows */
 
@@ -192,6 +194,9 @@ void world_trace(struct world *world, const char *format, ...)
 void world_trace_core(struct world *world, const char *name, const char *words);
 /* The first failure stops the run. */
 void world_fail(struct world *world, const char *format, ...) __attribute__((format(printf, 2, 3)));
+/* The cluster heals, but late or with a needless copy. That fails the world unless it is one of
+ * many fresh ones, of which 1 in 1,000 may have a cost. */
+void world_cost(struct world *world, const char *format, ...) __attribute__((format(printf, 2, 3)));
 /* The time, but never the same twice: it orders calls and returns. */
 uint64_t world_stamp(struct world *world);
 uint64_t world_draw(struct world *world, uint64_t low, uint64_t high);

@@ -3,6 +3,7 @@
 #include "base/contract.h"
 #include "base/features.h"
 #include "config_master/server/server.h"
+#include "tests/sim/check/check_joiners.h"
 #include "tests/sim/sim.h"
 #include "tests/sim/sim_restorer.h"
 
@@ -115,6 +116,8 @@ static void step(struct sim_master *master, struct server_event *event)
         return;
     event->now_us = master->process->local_us;
     event->wall_ms = process_wall_ms(process);
+    if (event->message != NULL && event->message->type == WIRE_HEARTBEAT)
+        joiners_note_beat(process, &event->message->u.heartbeat);
     server_step(master->server, event, &master->effects);
     if (world->options.check && master->steps++ % world->options.check_every == 0)
         server_check(master->server);

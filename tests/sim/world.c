@@ -22,6 +22,7 @@ struct world *world_new(const struct sim_options *options)
     for (uint32_t i = 0; i < SIM_PROCESSES_MAX; i++)
         world->runs_us[i] = UINT64_MAX;
     text_init(&world->failure);
+    text_init(&world->cost);
     world->weather = (struct sim_weather){.latency_min_us = 30, .latency_max_us = 300};
     world->cluster = world_uuid(world);
     world->founding_level = FEATURES_KNOWN;
@@ -46,6 +47,7 @@ void world_free(struct world *world)
     network_release(world);
     map_release(&world->conns);
     text_release(&world->failure);
+    text_release(&world->cost);
     mem_free(world->heap);
     mem_free(world);
 }
@@ -241,6 +243,18 @@ void world_fail(struct world *world, const char *format, ...)
     text_append_v(&world->failure, format, arguments);
     va_end(arguments);
     world_trace(world, "FAILED %s", text_cstr(&world->failure));
+}
+
+void world_cost(struct world *world, const char *format, ...)
+{
+    if (world->failed || world->cost.length > 0)
+        return;
+    va_list arguments;
+    va_start(arguments, format);
+    text_append_v(&world->cost, format, arguments);
+    va_end(arguments);
+    if (!world->options.counts_costs)
+        world_fail(world, "%s", text_cstr(&world->cost));
 }
 
 uint64_t world_stamp(struct world *world)

@@ -3,8 +3,8 @@
 #include "base/features.h"
 #include "config_master/core/admin/request.h"
 #include "config_master/core/coding/checks.h"
+#include "config_master/core/leader/absences.h"
 #include "config_master/core/leader/context.h"
-#include "config_master/core/leader/patience.h"
 #include "config_master/core/state/apply_context.h"
 #include "config_master/core/state/node_return.h"
 
@@ -32,7 +32,7 @@ void cm_op_node_maintenance(struct cm_core *core, struct cm_request *request)
     struct cm_item item = {.kind = CM_ITEM_NODE_MAINTENANCE};
     item.u.node_maintenance.node = node->id;
     item.u.node_maintenance.seconds = (uint32_t)request->b;
-    cm_patience_maintenance_proposed(core, node->id);
+    cm_absences_maintenance_proposed(core, node->id);
     cm_request_propose(core, request, &item);
     cm_coding_await(core, request->id);
 }

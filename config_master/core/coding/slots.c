@@ -2,8 +2,8 @@
 
 #include "base/planted.h"
 #include "config_master/core/coding/survey.h"
+#include "config_master/core/leader/absences.h"
 #include "config_master/core/leader/live.h"
-#include "config_master/core/leader/patience.h"
 #include "config_master/core/leader/space.h"
 #include "config_master/core/state/node_profile.h"
 

@@ -2,7 +2,6 @@
 
 #include "base/buf.h"
 #include "config_master/core/leader/context.h"
-#include "config_master/core/leader/live.h"
 
 const struct cm_seen *cm_seen_find(const struct cm_core *core, uint32_t chain, uint32_t node)
 {
@@ -47,12 +46,8 @@ void cm_books_row_changed(struct cm_core *core, uint32_t chain)
         book->short_since_us = 0;
     else if (book->short_since_us == 0)
         book->short_since_us = core->now_us;
-    if (cm_row_has_member(row, book->returner)) {
-        struct cm_live *live = cm_live(core, book->returner.node);
-        if (live != NULL)
-            live->rejoined_us = core->now_us;
-        book->returner = (struct wire_member){0};
-    }
+    if (row->joiner.node == 0)
+        book->joiner_copy = JOIN_COPY_NONE;
     if (book->is_alarm_of_halt && !cm_chain_is_halted(core, chain)) {
         book->is_alarm_of_halt = false;
         book->alarm[0] = '\0';

@@ -5,6 +5,7 @@
 
 #include "config_master/core/cm_core.h"
 #include "config_master/core/leader/job_progress.h"
+#include "config_master/plan/join_plan.h"
 
 enum {
     CM_SEEN = BOUND_CHAIN_MEMBERS + 2,
@@ -49,8 +50,7 @@ struct cm_chain_book {
     uint64_t target_used; /* space used on the target when this leader ordered the latest move */
     uint32_t target;      /* that node; 0: none */
     uint32_t joiner;      /* of the active row, before its newest change; 0: none */
-    /* The latest joiner that this leader chose for its stale replica, until that is a member. */
-    struct wire_member returner;
+    enum join_copy joiner_copy; /* what the joiner had when this leader chose it for a repair */
     struct cm_seen seen[CM_SEEN];
     struct cm_chain_jobs jobs;
 };

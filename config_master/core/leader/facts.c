@@ -3,10 +3,10 @@
 #include "base/contract.h"
 #include "base/planted.h"
 #include "config_master/core/leader/books.h"
-#include "config_master/core/leader/candidates.h"
 #include "config_master/core/leader/context.h"
 #include "config_master/core/leader/corruption.h"
 #include "config_master/core/leader/disks.h"
+#include "config_master/core/leader/joiners.h"
 #include "config_master/core/leader/lease.h"
 #include "config_master/core/leader/links.h"
 #include "config_master/core/leader/live.h"
@@ -18,6 +18,7 @@
 #include "config_master/core/leader/split.h"
 #include "config_master/core/leader/stop.h"
 #include "config_master/core/leader/swap.h"
+#include "config_master/core/leader/topology.h"
 #include "config_master/core/state/membership.h"
 #include "config_master/core/state/node_history.h"
 #include "config_master/core/state/write_floor.h"
@@ -144,6 +145,14 @@ static void add_report(const struct cm_core *core, uint32_t chain, struct wire_m
         *ret_report = (struct plan_report){.sender = sender, .epoch = seen->epoch};
 }
 
+static void offer(struct cm_core *core, const struct cm_chain *chain, struct cm_facts *facts,
+                  uint32_t node)
+{
+    facts->candidate = node;
+    facts->input.candidates_count = 1;
+    add_node(core, chain, facts, (struct wire_member){.node = node});
+}
+
 /* D31: who is to be replaced, and by whom. */
 static void add_move(struct cm_core *core, const struct cm_chain *chain, struct cm_facts *facts)
 {
@@ -152,9 +161,25 @@ static void add_move(struct cm_core *core, const struct cm_chain *chain, struct 
     facts->input.cancel_joiner = cm_space_cancels_move(core, chain->active.chain);
     if (to == 0 || cm_chain_is_short(chain))
         return;
-    facts->candidates[0] = to;
-    facts->input.candidates_count = 1;
-    add_node(core, chain, facts, (struct wire_member){.node = to});
+    offer(core, chain, facts, to);
+}
+
+/* A resync that is about to end is left alone. So is a chain that lacks records, because a new
+ * epoch would bar the stale replicas again (R144). */
+static void add_repair(struct cm_core *core, const struct cm_chain *chain, struct cm_facts *facts)
+{
+    const struct plan_row *row = &chain->active;
+    if (!chain->has_decided)
+        facts->join = cm_joiners_plan(core, row);
+    if (facts->join.kind == JOIN_START)
+        offer(core, chain, facts, facts->join.best.node);
+    bool is_left_alone = facts->input.synced.epoch == row->epoch ||
+                         (facts->join.best.copy >= JOIN_COPY_COMPLETE &&
+                          cm_corruption_lacks_records(core, row->chain, row->members[0]));
+    if (row->joiner.node != 0 && ((facts->join.kind == JOIN_CANCEL && !is_left_alone) ||
+                                  cm_rescue_blocks(core, row->joiner.node, row->chain) ||
+                                  cm_corruption_cancels_joiner(core, row->chain)))
+        facts->input.cancel_joiner = true;
 }
 
 /* From a chain that has ended nobody is taken out: so whoever is back has to be waited for, or
@@ -196,7 +221,7 @@ void cm_facts_gather(struct cm_core *core, uint32_t number, struct cm_facts *fac
     input->decided = chain->has_decided ? &chain->decided : NULL;
     input->nodes = facts->nodes;
     input->links = facts->links;
-    input->candidates = facts->candidates;
+    input->candidates = &facts->candidate;
     add_row_nodes(core, chain, facts, row);
     cm_stop_facts(core, number, input, facts->nodes);
     cm_split_facts(core, number, input, facts->nodes);
@@ -212,25 +237,16 @@ void cm_facts_gather(struct cm_core *core, uint32_t number, struct cm_facts *fac
     uint32_t tail = row->members[row->members_count - 1].node;
     if (row->joiner.node != 0)
         add_link(core, facts, tail, row->joiner.node, 0);
-    if (cm_chain_is_short(chain)) {
-        input->candidates_count = cm_candidates(core, row, facts->candidates, CM_CANDIDATES);
-        for (uint32_t i = 0; i < input->candidates_count; i++) {
-            add_node(core, chain, facts, (struct wire_member){.node = facts->candidates[i]});
-        }
-    }
     add_report(core, number, row->members[row->members_count - 1], WIRE_REPORT_SYNCED,
                &input->synced);
     add_report(core, number, row->members[0], WIRE_REPORT_DRAINED, &input->drained);
     input->order = cm_swap_order(core, number, &input->order_count);
     add_move(core, chain, facts);
-    if (row->joiner.node != 0 &&
-        (cm_rescue_blocks(core, row->joiner.node, number) ||
-         cm_corruption_cancels_joiner(core, number) || cm_candidates_replace_joiner(core, row)))
-        input->cancel_joiner = true;
+    add_repair(core, chain, facts);
     input->any_replica = cm_state_setting(core->state, "any-replica", 0) != 0;
     input->write_floor = cm_write_floor_of_chain(core->state, row);
     input->replicas = (uint32_t)cm_state_setting(core->state, "replicas", core->state->replicas);
     if (input->evict == 0 && row->members_count > input->replicas)
-        input->evict = cm_candidates_surplus(core, row);
+        input->evict = cm_topology_surplus(core, row);
     input->grace_is_over = grace_is_over(core, number, facts);
 }

@@ -1,5 +1,5 @@
 /* The progress of background jobs, as it is kept in the records of chains and nodes, and
- * forgotten with them. Only status/jobs.c reads and writes it. */
+ * forgotten with them. Only status/jobs.c writes it. */
 #ifndef CATENA_CONFIG_MASTER_CORE_LEADER_JOB_PROGRESS_H
 #define CATENA_CONFIG_MASTER_CORE_LEADER_JOB_PROGRESS_H
 

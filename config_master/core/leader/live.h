@@ -12,10 +12,16 @@ enum { CM_EVIDENCE_AGE = 10 };
 
 /* Each kind has its own limit per node, so that long resyncs do not hold up short ones. */
 enum cm_resync_kind {
-    CM_RESYNC_RETURN, /* a repair to a node that has an intact stale replica */
+    CM_RESYNC_RETURN, /* a repair to a node that has a complete stale replica */
     CM_RESYNC_FULL,   /* any other repair */
     CM_RESYNC_MOVE,   /* rebalancing (D31) */
     CM_RESYNC_KINDS,
+};
+
+/* The resyncs of one kind that have a node at either end. */
+struct cm_resyncs {
+    uint32_t count;
+    uint64_t advanced_us; /* when one of them last began or made progress */
 };
 
 /* Another process that claims a node's id while the known one may live. */
@@ -122,7 +128,6 @@ struct cm_live {
     uint64_t failed_reads; /* as of its latest heartbeat */
     uint64_t alive_since_us;
     uint64_t readmit_us;         /* no new copies there before this */
-    uint64_t rejoined_us;        /* it became a member again of a chain that missed it */
     uint64_t maintenance_end_us; /* as this master has seen it begin; kept across terms */
     uint64_t maintenance_due_us; /* what is left of it is not written down again before */
     uint64_t down_us;       /* when this master learnt that the node is down; kept across terms */
@@ -142,9 +147,9 @@ struct cm_live {
     bool was_full;               /* when it was written down last */
     uint64_t registering;        /* proposal id of its registration, 0: none */
     uint64_t registering_incarnation;
-    uint64_t state_proposal;           /* proposal id of a NODE_STATE, 0: none */
-    uint32_t resyncs[CM_RESYNC_KINDS]; /* with this node at either end (scratch of the planner) */
-    uint32_t load;                     /* memberships (scratch of the planner) */
+    uint64_t state_proposal;                    /* proposal id of a NODE_STATE, 0: none */
+    struct cm_resyncs resyncs[CM_RESYNC_KINDS]; /* scratch of the planner */
+    uint32_t load;                              /* memberships (scratch of the planner) */
     struct cm_pretender pretender;
     bool was_removed;          /* this master has seen a removal of this id; kept across terms */
     uint64_t return_challenge; /* a removed node registers again once it echoes this (R148) */

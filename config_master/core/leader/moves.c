@@ -2,13 +2,14 @@
 
 #include "base/buf.h"
 #include "base/features.h"
+#include "config_master/core/leader/absences.h"
 #include "config_master/core/leader/books.h"
-#include "config_master/core/leader/candidates.h"
 #include "config_master/core/leader/context.h"
+#include "config_master/core/leader/joiners.h"
 #include "config_master/core/leader/live.h"
-#include "config_master/core/leader/patience.h"
 #include "config_master/core/leader/replan.h"
 #include "config_master/core/leader/rescue.h"
+#include "config_master/core/leader/resyncs.h"
 #include "config_master/core/leader/space.h"
 #include "config_master/core/leader/split.h"
 #include "config_master/core/leader/topology.h"
@@ -333,9 +334,13 @@ static uint32_t under_way(const struct cm_core *core)
     return count;
 }
 
-static uint32_t moves_per_node(const struct cm_core *core)
+static bool may_begin(struct cm_core *core, const struct plan_row *row, uint32_t to)
 {
-    return core->options.joins_per_node_max > 1 ? core->options.joins_per_node_max / 2 : 1;
+    uint32_t most = core->options.joins_per_node_max > 1 ? core->options.joins_per_node_max / 2 : 1;
+    const struct cm_live *tail = cm_live(core, row->members[row->members_count - 1].node);
+    const struct cm_live *live = cm_live(core, to);
+    return tail != NULL && cm_joiners_admits(core, row, to) && !live->is_full &&
+           tail->resyncs[CM_RESYNC_MOVE].count < most && live->resyncs[CM_RESYNC_MOVE].count < most;
 }
 
 /* Steps that cannot be begun now stay in the plan, in order. */
@@ -356,8 +361,8 @@ static void order_some(struct cm_core *core)
             cm_space_chain_bytes(core, step.chain) >
                 cm_space_spare_bytes(core, cm_live(core, step.to), CM_SPACE_FILL_PERCENT))
             continue; /* the target has filled up meanwhile */
-        if (is_free && moves->ordered_count < room &&
-            cm_candidates_may_move(core, &chain->active, step.to, moves_per_node(core))) {
+        if (is_free && moves->ordered_count < room && may_begin(core, &chain->active, step.to)) {
+            cm_resyncs_add(core, &chain->active, step.to, CM_RESYNC_MOVE);
             moves->ordered[moves->ordered_count++] =
                 (struct cm_move){.chain = step.chain, .from = step.from, .to = step.to};
             cm_replan_chain(core, step.chain);
@@ -401,7 +406,7 @@ void cm_moves_tick(struct cm_core *core)
         moves->look_us = core->now_us + core->options.silence_us;
         return;
     }
-    cm_candidates_begin(core);
+    cm_resyncs_count(core);
     if (moves->plan_count == 0)
         make_plan(core);
     /* A plan may cover only part of the work, so only an empty new one ends rebalancing. */

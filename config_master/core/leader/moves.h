@@ -23,7 +23,7 @@ void cm_moves_row_changed(struct cm_core *core, uint32_t chain);
 /* The node whose place in the chain a joiner takes, 0: none. *ret_to: who is to join, 0: it has. */
 uint32_t cm_moves_leaver(const struct cm_core *core, uint32_t chain, uint32_t *ret_to);
 bool cm_moves_are_on(const struct cm_core *core);
-/* About how many chains will move, as long as it is not planned yet: after cm_candidates_begin().
+/* About how many chains will move, as long as it is not planned yet: after cm_resyncs_count().
  */
 uint32_t cm_moves_expected(const struct cm_core *core);
 /* Some are planned or under way. */

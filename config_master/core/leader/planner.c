@@ -4,18 +4,19 @@
 
 #include "base/buf.h"
 #include "base/contract.h"
+#include "base/generic/u64.h"
 #include "config_master/core/leader/activation.h"
 #include "config_master/core/leader/books.h"
-#include "config_master/core/leader/candidates.h"
 #include "config_master/core/leader/context.h"
 #include "config_master/core/leader/detector.h"
 #include "config_master/core/leader/effects.h"
 #include "config_master/core/leader/facts.h"
+#include "config_master/core/leader/joiners.h"
 #include "config_master/core/leader/links.h"
 #include "config_master/core/leader/live.h"
-#include "config_master/core/leader/patience.h"
 #include "config_master/core/leader/publish.h"
 #include "config_master/core/leader/replan.h"
+#include "config_master/core/leader/resyncs.h"
 #include "config_master/core/leader/stop.h"
 #include "config_master/core/state/membership.h"
 #include "config_master/plan/validate.h"
@@ -191,12 +192,14 @@ static bool awaits_word(const struct plan_input *input)
     return false;
 }
 
-/* What a candidate waits for (re-admission, a remembered link) has no event. */
-static void plan_short_again(struct cm_core *core, uint32_t number)
+/* Some of what a chain waits for (a pause, a remembered link, a hung disk) ends without an event.
+ */
+static void plan_short_again(struct cm_core *core, uint32_t number, uint64_t until_us)
 {
     const struct plan_row *row = &core->state->chains[number].active;
+    uint64_t again_us = core->now_us + core->options.silence_us;
     if (row->members_count < row->replicas)
-        cm_replan_at(core, cm_patience_again_us(core, number));
+        cm_replan_at(core, until_us == 0 ? again_us : u64_min(until_us, again_us));
 }
 
 static void plan_chain(struct cm_core *core, uint32_t number, struct cm_facts *facts,
@@ -207,9 +210,8 @@ static void plan_chain(struct cm_core *core, uint32_t number, struct cm_facts *f
         return; /* planned again when its outcome is known */
     /* When a node returns, thousands of chains wait for it, and each copy that begins or ends lets
      * all of them ask again. Nothing else about them has changed: the answer is the same. */
-    if (book->wants_room_only &&
-        !cm_candidates_have_room(core, &core->state->chains[number].active)) {
-        plan_short_again(core, number);
+    if (book->wants_room_only && !cm_resyncs_have_room(core, &core->state->chains[number].active)) {
+        plan_short_again(core, number, 0);
         return;
     }
     cm_facts_gather(core, number, facts);
@@ -222,7 +224,7 @@ static void plan_chain(struct cm_core *core, uint32_t number, struct cm_facts *f
     const char *why = NULL;
     INVARIANT(step.kind == PLAN_NONE || plan_validate(&facts->input, &step, &why));
     if (step.kind == PLAN_NONE) {
-        plan_short_again(core, number);
+        plan_short_again(core, number, facts->join.until_us);
         return;
     }
     if (step.kind == PLAN_ACTIVATE) {
@@ -238,7 +240,11 @@ static void plan_chain(struct cm_core *core, uint32_t number, struct cm_facts *f
     }
     uint32_t leaver = cm_chain_is_short(&core->state->chains[number]) ? 0 : facts->input.evict;
     if (step.kind == PLAN_ADD_JOINER && leaver == 0)
-        cm_candidates_count_join(core, &step.row);
+        cm_joiners_started(core, &step.row, facts->join.best.copy);
+    const struct plan_row *active = facts->input.active;
+    if (step.kind == PLAN_CANCEL_JOINER && active->members_count < active->replicas &&
+        facts->input.cancel_joiner)
+        cm_joiners_cancelled(core, active);
     if (step.kind == PLAN_REMOVE || step.kind == PLAN_CANCEL_JOINER) {
         remember_cut_links(core, batch, facts);
         note_damaged_leavers(core, facts, &step.row);
@@ -262,7 +268,7 @@ void cm_planner_run(struct cm_core *core)
     struct cm_facts *facts = mem_alloc(sizeof *facts);
     struct batch batch = {0};
     batch.changes = mem_alloc(BATCH_ROWS * sizeof *batch.changes);
-    cm_candidates_begin(core);
+    cm_resyncs_count(core);
     uint32_t done = 0;
     for (; done < core->dirty_count && !must_wait(core); done++) {
         core->books[core->dirty[done]].is_dirty = false;

@@ -34,22 +34,31 @@ void cm_replan_all(struct cm_core *core)
         cm_replan_chain(core, i);
 }
 
+/* Resyncs are limited, and go to the chains in the order of the queue. So chains that refuse writes
+ * come first (R197). */
+static void enqueue_short(struct cm_core *core, bool is_for_room)
+{
+    for (int pass = 0; pass < 2; pass++) {
+        for (uint32_t i = 0; i < core->book_count; i++) {
+            const struct cm_chain *chain = &core->state->chains[i];
+            struct cm_chain_book *book = &core->books[i];
+            bool is_first = chain->active.members_count < chain->active.write_floor;
+            if (!cm_chain_is_short(chain) || is_first != (pass == 0))
+                continue;
+            book->wants_room_only = is_for_room && (!book->is_dirty || book->wants_room_only);
+            enqueue(core, i);
+        }
+    }
+}
+
 void cm_replan_short(struct cm_core *core)
 {
-    for (uint32_t i = 0; i < core->book_count; i++) {
-        if (cm_chain_is_short(&core->state->chains[i]))
-            cm_replan_chain(core, i);
-    }
+    enqueue_short(core, false);
 }
 
 void cm_replan_room(struct cm_core *core)
 {
-    for (uint32_t i = 0; i < core->book_count; i++) {
-        if (core->books[i].is_dirty || !cm_chain_is_short(&core->state->chains[i]))
-            continue;
-        enqueue(core, i);
-        core->books[i].wants_room_only = true;
-    }
+    enqueue_short(core, true);
 }
 
 void cm_replan_at(struct cm_core *core, uint64_t when_us)

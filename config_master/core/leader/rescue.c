@@ -12,17 +12,23 @@ struct stale_copy {
     uint64_t incarnation;    /* that reported it */
     struct origin position;  /* none unless the copy is complete and intact */
     uint64_t given_up_epoch; /* in which the node was permitted to delete it; 0: never */
-    bool is_intact;
+    enum join_copy kind;
     bool is_blocked;
-    bool is_on_disk;
     bool is_unsplit;
-    bool needs_full;
     uint64_t spare_epoch; /* in which the head needs no record of it (R144); 0: none */
 };
 
 static uint64_t key_of(uint32_t node, uint32_t chain)
 {
     return (uint64_t)node << 32 | chain;
+}
+
+static enum join_copy kind_of(uint32_t flags, bool is_intact)
+{
+    if ((flags & WIRE_REPORT_HOLDS) == 0)
+        return (flags & WIRE_REPORT_SYNCING) != 0 ? JOIN_COPY_PART : JOIN_COPY_NONE;
+    return is_intact && (flags & WIRE_REPORT_NEEDS_FULL) == 0 ? JOIN_COPY_CURRENT
+                                                              : JOIN_COPY_COMPLETE;
 }
 
 /* Returns whether the copy has become blocked or unblocked. */
@@ -35,13 +41,13 @@ static bool note_report(struct cm_core *core, const struct wire_heartbeat *beat,
         (report->flags & (WIRE_REPORT_ROTTEN | WIRE_REPORT_UNCHECKED)) == WIRE_REPORT_ROTTEN;
     bool is_intact = (report->flags & WIRE_REPORT_HOLDS) != 0 && !is_corrupt;
     bool is_blocked = (report->flags & WIRE_REPORT_BLOCKED) != 0;
-    bool is_on_disk = (report->flags & (WIRE_REPORT_HOLDS | WIRE_REPORT_SYNCING)) != 0;
+    enum join_copy kind = kind_of(report->flags, is_intact);
     uint64_t spare_epoch = (report->flags & WIRE_REPORT_SPARE) != 0 ? report->epoch : 0;
     struct stale_copy *copy = map_remove(&core->stale_copies, key);
     bool is_newly_spare = copy != NULL && copy->spare_epoch < spare_epoch;
     bool was_blocked = copy != NULL && copy->is_blocked;
-    bool has_returned =
-        is_intact && (copy == NULL || !copy->is_intact || copy->incarnation != beat->incarnation);
+    bool has_returned = kind >= JOIN_COPY_COMPLETE && (copy == NULL || copy->kind < kind ||
+                                                       copy->incarnation != beat->incarnation);
     /* A report from that epoch may have been sent before the permission arrived. */
     bool is_given_up = copy != NULL && copy->incarnation == beat->incarnation &&
                        copy->given_up_epoch != 0 && report->epoch <= copy->given_up_epoch;
@@ -51,17 +57,15 @@ static bool note_report(struct cm_core *core, const struct wire_heartbeat *beat,
         return false;
     if (is_blocked != was_blocked || is_newly_spare || has_returned)
         cm_replan_chain(core, report->chain);
-    if (!is_intact && !is_blocked && !is_given_up && !is_on_disk)
+    if (kind == JOIN_COPY_NONE && !is_blocked && !is_given_up)
         return was_blocked;
     copy = mem_alloc(sizeof *copy);
     *copy = (struct stale_copy){.incarnation = beat->incarnation,
                                 .position = is_intact ? report->applied : (struct origin){0},
                                 .given_up_epoch = given_up_epoch,
-                                .is_intact = is_intact,
+                                .kind = kind,
                                 .is_blocked = is_blocked,
-                                .is_on_disk = is_on_disk,
                                 .is_unsplit = (report->flags & WIRE_REPORT_UNSPLIT) != 0,
-                                .needs_full = (report->flags & WIRE_REPORT_NEEDS_FULL) != 0,
                                 .spare_epoch = spare_epoch};
     (void)map_put(&core->stale_copies, key, copy);
     return is_blocked != was_blocked;
@@ -128,25 +132,15 @@ static const struct stale_copy *copy_on(const struct cm_core *core, uint32_t nod
     const struct cm_live *live = map_get(&core->lives, node);
     const struct stale_copy *copy = map_get(&core->stale_copies, key_of(node, chain));
     return live != NULL && copy != NULL && copy->incarnation == live->incarnation &&
-                   copy->is_on_disk && copy->given_up_epoch == 0
+                   copy->kind != JOIN_COPY_NONE && copy->given_up_epoch == 0
                ? copy
                : NULL;
 }
 
-bool cm_rescue_has_data(const struct cm_core *core, uint32_t node, uint32_t chain)
-{
-    return copy_on(core, node, chain) != NULL;
-}
-
-bool cm_rescue_is_intact(const struct cm_core *core, uint32_t node, uint32_t chain)
+enum join_copy cm_rescue_copy(const struct cm_core *core, uint32_t node, uint32_t chain)
 {
     const struct stale_copy *copy = copy_on(core, node, chain);
-    return copy != NULL && copy->is_intact;
-}
-
-bool cm_rescue_may_catch_up(const struct cm_core *core, uint32_t node, uint32_t chain)
-{
-    return cm_rescue_is_intact(core, node, chain) && !copy_on(core, node, chain)->needs_full;
+    return copy == NULL ? JOIN_COPY_NONE : copy->kind;
 }
 
 bool cm_rescue_may_donate(const struct cm_core *core, uint32_t node, uint32_t chain)

@@ -7,6 +7,7 @@
 #include "config_master/core/cm_core.h"
 #include "config_master/core/leader/live.h"
 #include "config_master/core/state/cm_state.h"
+#include "config_master/plan/join_plan.h"
 
 /* Returns whether cm_rescue_blocks() may now answer differently for this node. */
 bool cm_rescue_told(struct cm_core *core, struct cm_live *live, const struct wire_heartbeat *beat);
@@ -20,14 +21,10 @@ struct origin cm_rescue_position(const struct cm_core *core, const struct cm_nod
                                  uint32_t chain);
 /* The node cannot join the chain: corruption or a full disk stops the work on its stale copy. */
 bool cm_rescue_blocks(const struct cm_core *core, uint32_t node, uint32_t chain);
-/* The node has a stale copy of the chain, or a part of one, that it has not been told to delete. */
-bool cm_rescue_has_data(const struct cm_core *core, uint32_t node, uint32_t chain);
-/* That copy is complete, and not known to be corrupt. */
-bool cm_rescue_is_intact(const struct cm_core *core, uint32_t node, uint32_t chain);
+/* What the node reports to have of the chain, unless it has been told to delete that. */
+enum join_copy cm_rescue_copy(const struct cm_core *core, uint32_t node, uint32_t chain);
 /* The node has a stale copy of the chain that its head has not called spare (R144). */
 bool cm_rescue_may_donate(const struct cm_core *core, uint32_t node, uint32_t chain);
-/* It is intact, and the node knows of nothing that prevents a catch-up (R66). */
-bool cm_rescue_may_catch_up(const struct cm_core *core, uint32_t node, uint32_t chain);
 /* The node's stale copy of the chain also has keys of chains that were split off it. */
 bool cm_rescue_is_unsplit(const struct cm_core *core, uint32_t node, uint32_t chain);
 /* Alarms: a few sentences, however many nodes and chains are concerned. */

@@ -195,12 +195,6 @@ void cm_space_claim(struct cm_core *core, struct cm_live *live, uint32_t chain)
     core->books[chain].target_used = live->space.used;
 }
 
-bool cm_space_is_full(struct cm_core *core, uint32_t node)
-{
-    const struct cm_live *live = cm_live(core, node);
-    return cm_space_is_limited(core, live) && live->is_full;
-}
-
 uint64_t cm_space_copied_bytes(struct cm_core *core, const struct plan_row *row)
 {
     const struct cm_chain_book *book = &core->books[row->chain];

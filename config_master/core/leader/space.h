@@ -50,8 +50,6 @@ uint32_t cm_space_members_max(const struct cm_core *core, const struct cm_live *
 void cm_space_claim(struct cm_core *core, struct cm_live *live, uint32_t chain);
 /* Whether the chain's move has to be cancelled, because it is filling its target. */
 bool cm_space_cancels_move(struct cm_core *core, uint32_t chain);
-/* The node has reached its reserve, and placement takes its space into account. */
-bool cm_space_is_full(struct cm_core *core, uint32_t node);
 /* How much the joining node has grown since the resync began; 0 if this leader did not start it. */
 uint64_t cm_space_copied_bytes(struct cm_core *core, const struct plan_row *row);
 /* After a cancelled resync: for a day, the chain counts as at least this large. */

@@ -13,7 +13,7 @@
 #include "config_master/core/leader/context.h"
 #include "config_master/core/leader/corruption.h"
 #include "config_master/core/leader/effects.h"
-#include "config_master/core/leader/patience.h"
+#include "config_master/core/leader/joiners.h"
 #include "config_master/core/leader/replan.h"
 #include "placement/placement.h"
 
@@ -77,7 +77,7 @@ static bool is_held(const struct cm_core *core, struct text *text)
 {
     uint32_t number = parent_of(core);
     const struct cm_chain *chain = &core->state->chains[number];
-    struct cm_wait wait = cm_patience(core, number);
+    struct cm_wait wait = cm_joiners_wait(core, number);
     const char *why = NULL;
     if (cm_stop_state(core->state) != WIRE_STOP_NONE)
         why = "the cluster is stopped";
@@ -104,7 +104,7 @@ bool cm_split_is_queued(const struct cm_core *core)
 {
     const struct cm_chain *chain = &core->state->chains[parent_of(core)];
     return cm_stop_state(core->state) != WIRE_STOP_NONE || chain->active.joiner.node != 0 ||
-           chain->leaver != 0 || cm_patience(core, parent_of(core)).count > 0;
+           chain->leaver != 0 || cm_joiners_wait(core, parent_of(core)).count > 0;
 }
 
 /* What the member has said in the present epoch, or NULL. */

@@ -240,8 +240,6 @@ static void look_at_host_stop(struct cm_core *core)
 void cm_stop_tick(struct cm_core *core)
 {
     enum wire_stop stop = cm_stop_state(core->state);
-    if (stop != WIRE_STOP_NONE)
-        core->stopped_us = core->now_us;
     if (stop == WIRE_STOP_NONE || core->stop.proposal != 0 || core->now_us < core->stop.look_us)
         return;
     core->stop.look_us =

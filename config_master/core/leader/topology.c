@@ -149,3 +149,31 @@ struct pl_node cm_topology_node(const struct cm_core *core, const struct cm_node
         .host = has_host ? hash_bytes(cm_topology_host(core, node), 0) | 1 : 0,
     };
 }
+
+uint32_t cm_topology_members(const struct cm_core *core, const struct plan_row *row,
+                             struct pl_node ret_members[BOUND_CHAIN_MEMBERS])
+{
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < row->members_count; i++) {
+        const struct cm_node *node = cm_state_node(core->state, row->members[i].node);
+        if (node != NULL)
+            ret_members[count++] = cm_topology_node(core, node);
+    }
+    return count;
+}
+
+uint32_t cm_topology_surplus(const struct cm_core *core, const struct plan_row *row)
+{
+    for (uint32_t i = 0; i < row->members_count; i++) {
+        const struct cm_node *node = cm_state_node(core->state, row->members[i].node);
+        uint32_t shared = 0;
+        for (uint32_t k = 0; k < row->members_count && node != NULL; k++) {
+            const struct cm_node *other = cm_state_node(core->state, row->members[k].node);
+            shared += other != NULL &&
+                      slice_equal(cm_topology_host(core, other), cm_topology_host(core, node));
+        }
+        if (shared > 1 && shared < row->members_count)
+            return node->id;
+    }
+    return 0;
+}

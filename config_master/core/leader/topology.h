@@ -31,5 +31,10 @@ void cm_topology_volumes(const struct cm_core *core, struct cm_volume ret_volume
 void cm_topology_weigh(struct cm_core *core);
 /* The weight is 0 if the node is being drained. */
 struct pl_node cm_topology_node(const struct cm_core *core, const struct cm_node *node);
+/* The same of the chain's members that are registered; returns how many. */
+uint32_t cm_topology_members(const struct cm_core *core, const struct plan_row *row,
+                             struct pl_node ret_members[BOUND_CHAIN_MEMBERS]);
+/* A member that the chain can lose without losing one of its several hosts (R71); 0: none. */
+uint32_t cm_topology_surplus(const struct cm_core *core, const struct plan_row *row);
 
 #endif

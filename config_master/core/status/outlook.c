@@ -2,17 +2,18 @@
 
 #include "base/contract.h"
 #include "base/text.h"
+#include "config_master/core/leader/absences.h"
 #include "config_master/core/leader/books.h"
-#include "config_master/core/leader/candidates.h"
 #include "config_master/core/leader/conn.h"
 #include "config_master/core/leader/context.h"
 #include "config_master/core/leader/effects.h"
+#include "config_master/core/leader/joiners.h"
 #include "config_master/core/leader/live.h"
 #include "config_master/core/leader/marks.h"
 #include "config_master/core/leader/moves.h"
 #include "config_master/core/leader/node_start.h"
-#include "config_master/core/leader/patience.h"
 #include "config_master/core/leader/reach.h"
+#include "config_master/core/leader/resyncs.h"
 #include "config_master/core/leader/space.h"
 #include "config_master/core/retired/need.h"
 #include "config_master/core/state/group_table.h"
@@ -27,7 +28,7 @@ enum { EXPECTED_NAMED_MAX = 8 };
 /* Of a chain on that node, or on all nodes that tell (NULL). */
 static uint64_t chain_bytes(struct cm_core *core, const struct cm_node *only)
 {
-    cm_candidates_begin(core); /* counts what each has in one pass over the chains */
+    cm_resyncs_count(core); /* counts what each has in one pass over the chains */
     uint64_t bytes = 0;
     uint64_t chains = 0;
     for (uint32_t i = 0; i < core->state->node_count; i++) {
@@ -125,31 +126,12 @@ static struct reserves find_reserves(struct cm_core *core, const struct plan_row
         uint32_t *kind = node->is_draining             ? &found.draining
                          : cm_is_alive(core, node->id) ? &found.ready
                                                        : &found.down;
-        if (kind == &found.ready && cm_candidates_is_too_small(core, row, node->id))
+        if (kind == &found.ready && cm_joiners_lacks_space(core, row, node->id))
             kind = &found.too_small;
         if (*kind == 0 && !cm_row_has_node(row, node->id))
             *kind = node->id;
     }
     return found;
-}
-
-/* Who would get a copy if none of those that are waited for came; 0: nobody could take one. */
-static uint32_t find_substitute(struct cm_core *core, const struct plan_row *row,
-                                const struct cm_wait *wait)
-{
-    uint32_t ids[BOUND_CHAIN_MEMBERS + 1];
-    uint32_t count = cm_candidates_among(core, row, NULL, ids, ARRAY_COUNT(ids));
-    for (uint32_t i = 0; i < count; i++) {
-        if (!cm_patience_is_for(wait, ids[i]))
-            return ids[i];
-    }
-    for (uint32_t i = 0; i < core->state->node_count; i++) {
-        const struct cm_node *node = core->state->nodes[i];
-        if (cm_is_alive(core, node->id) && !node->is_draining && !cm_row_has_node(row, node->id) &&
-            !cm_patience_is_for(wait, node->id) && !cm_candidates_is_too_small(core, row, node->id))
-            return node->id; /* it is busy at the moment */
-    }
-    return 0;
 }
 
 /* Telling an operator to start a node that was started and refused would not help. */
@@ -321,17 +303,6 @@ static void explain_dead(const struct cm_core *core, const struct plan_row *row,
     text_release(&found.down);
 }
 
-/* Each once and by id, so that chains which wait for the same nodes get the same text. */
-static struct cm_wait sort_nodes(const struct cm_core *core, const struct cm_wait *wait)
-{
-    struct cm_wait sorted = *wait;
-    sorted.count = 0;
-    for (uint32_t i = 0; i < core->state->node_count; i++)
-        if (cm_patience_is_for(wait, core->state->nodes[i]->id))
-            sorted.nodes[sorted.count++] = core->state->nodes[i]->id;
-    return sorted;
-}
-
 /* "node 3", "nodes 3 and 5". */
 static void print_nodes(const struct cm_wait *wait, struct text *text)
 {
@@ -346,17 +317,15 @@ static void print_nodes(const struct cm_wait *wait, struct text *text)
 
 /* D35: who is away, until when the chain waits for it, and who gets the copy then. */
 static void explain_wait(struct cm_core *core, const struct plan_row *row,
-                         const struct cm_wait *unsorted, struct wire_message *message,
+                         const struct cm_wait *wait, struct wire_message *message,
                          struct wire_trouble *trouble)
 {
-    const struct cm_wait sorted = sort_nodes(core, unsorted);
-    const struct cm_wait *wait = &sorted;
     struct text nodes;
     text_init(&nodes);
     print_nodes(wait, &nodes);
     const char *who = text_cstr(&nodes);
     const char *are = wait->count == 1 ? "is" : "are";
-    uint32_t next = find_substitute(core, row, wait);
+    uint32_t next = wait->substitute;
     trouble->why =
         cm_message_format(message, "it has %u of %u copies: %s %s %s", row->members_count,
                           row->replicas, who, are, wait->is_anybody_back ? "back" : "away");
@@ -499,7 +468,7 @@ static bool explain(struct cm_core *core, uint32_t number, struct wire_message *
                                          cm_is_alive(core, silent) ? "has restarted" : "is down");
         trouble->next = slice_of_text("the chain fails over when that node's lease has expired");
     } else if (row->members_count < row->replicas) {
-        struct cm_wait wait = cm_patience(core, number);
+        struct cm_wait wait = cm_joiners_wait(core, number);
         if (wait.count > 0 && row->joiner.node == 0)
             explain_wait(core, row, &wait, message, trouble);
         else

@@ -5,44 +5,102 @@
 #include "chainnode/core/reports/chain_report.h"
 #include "chainnode/core/resync/catch_up_target.h"
 #include "chainnode/core/state/state.h"
-#include "config_master/core/leader/books.h"
-#include "config_master/core/leader/context.h"
-#include "config_master/core/leader/corruption.h"
-#include "config_master/core/leader/disks.h"
-#include "config_master/core/leader/links.h"
-#include "config_master/core/leader/live.h"
-#include "config_master/core/leader/patience.h"
-#include "config_master/core/leader/space.h"
-#include "config_master/core/leader/topology.h"
+#include "config_master/core/state/cm_state.h"
 #include "config_master/server/server.h"
 #include "tests/sim/check/excuses.h"
+#include "tests/sim/hosts.h"
 #include "tests/sim/ledger.h"
 
-/* A node that returns during a full resync has replaced it within this time, if the tail runs. */
-enum { REPLACED_US = 3000000, LOOK_US = 100000 };
+enum {
+    LOOK_US = 50000,
+    /* Below the heartbeat timeout: a node whose heartbeats have no longer gaps is alive. */
+    GAP_US = 350000,
+    /* A node has been fit for this long before a joiner appears, so the choice has seen it. */
+    KNOWN_US = 500000,
+    /* A node that returns during a long resync has replaced it within this time. */
+    REPLACED_US = 3000000,
+    /* A failed link is avoided for at most the longest re-admission delay. */
+    AVOIDED_US = 2500000,
+    STARTS_PER_SECOND_MAX = 8,
+};
+
+/* What one node's heartbeats have said to the leader. */
+struct heard {
+    uint64_t incarnation;
+    uint64_t beat_us;
+    uint64_t unfit_us; /* the latest gap, or heartbeat that told of a bad or nearly full disk */
+    uint64_t cut_us;   /* the latest report of a failed link, by this node or about it */
+};
+
+/* A node's complete stale replica. */
+struct replica {
+    bool is_complete;
+    bool can_catch_up;
+    struct origin position;
+    uint64_t fit_us; /* since when the node could join with it; 0: it cannot */
+};
 
 /* The repair of one chain under one leader. */
 struct repair {
-    uint64_t term;
-    uint64_t proposal;
     uint64_t looked_us;
-    /* Each node's stale replica when the latest change was proposed, and whether it could catch up.
-     */
-    struct origin at_choice[SIM_NODES_MAX + 1];
-    bool was_usable[SIM_NODES_MAX + 1];
-    uint64_t usable_us[SIM_NODES_MAX + 1]; /* since when the node could catch up; 0: it cannot */
+    uint64_t epoch;
+    struct replica replicas[SIM_NODES_MAX + 1];
     struct wire_member joiner;
-    bool is_full;         /* the joiner's resync is no catch-up */
-    bool is_from_scratch; /* the joiner had no complete replica */
-    uint32_t passed_over; /* a node that should have been the joiner; 0: none */
     uint64_t joined_us;
+    bool is_full;         /* the joiner's resync is no catch-up */
+    bool is_from_scratch; /* the joiner had nothing on its disk, or only a part */
+    uint32_t passed_over; /* a node that should have been the joiner; 0: none */
+    uint64_t second_us;   /* when the second began in which `starts` are counted */
+    uint32_t starts[SIM_NODES_MAX + 1];
 };
 
-static struct repair repairs[SIM_CHAINS_MAX];
+static struct {
+    uint64_t term;
+    struct heard heard[SIM_NODES_MAX + 1];
+    struct repair repairs[SIM_CHAINS_MAX];
+} all;
 
 void joiners_init(void)
 {
-    memset(repairs, 0, sizeof repairs);
+    memset(&all, 0, sizeof all);
+}
+
+/* NULL unless this master is the newest leader. A new one has heard nothing yet. */
+static const struct cm_state *state_of_leader(struct sim_process *master)
+{
+    const struct server *server = sim_master_server(master);
+    const struct cm_state *state = cm_core_state(server_core(server));
+    if (raft_role(server_raft(server)) != RAFT_LEADER ||
+        verify_leader_state(master->world) != state)
+        return NULL;
+    if (all.term != raft_term(server_raft(server)))
+        joiners_init();
+    all.term = raft_term(server_raft(server));
+    return state;
+}
+
+static bool is_disk_in_trouble(const struct wire_heartbeat *beat)
+{
+    bool is_tight = beat->profile.free < beat->profile.reserve + (beat->profile.capacity / 5);
+    return beat->is_full || is_tight || beat->disk_wait_ms >= 1000 || beat->disk_us >= 50000;
+}
+
+void joiners_note_beat(struct sim_process *master, const struct wire_heartbeat *beat)
+{
+    if (beat->node > SIM_NODES_MAX || state_of_leader(master) == NULL)
+        return;
+    uint64_t now_us = master->world->now_us;
+    struct heard *heard = &all.heard[beat->node];
+    if (heard->incarnation != beat->incarnation || now_us > heard->beat_us + GAP_US ||
+        is_disk_in_trouble(beat))
+        heard->unfit_us = now_us;
+    heard->incarnation = beat->incarnation;
+    heard->beat_us = now_us;
+    for (uint32_t i = 0; i < beat->links_count; i++) {
+        heard->cut_us = now_us;
+        if (beat->links[i].peer <= SIM_NODES_MAX)
+            all.heard[beat->links[i].peer].cut_us = now_us;
+    }
 }
 
 void joiners_note_resync(void *context, uint32_t chain, uint32_t source,
@@ -50,132 +108,171 @@ void joiners_note_resync(void *context, uint32_t chain, uint32_t source,
 {
     struct sim_process *process = context;
     ledger_resync(process->world, chain, source, reason);
-    if (repairs[chain].joiner.node == process->id && reason != WIRE_RESYNC_RETURNED)
-        repairs[chain].is_full = true;
+    if (all.repairs[chain].joiner.node == process->id && reason != WIRE_RESYNC_RETURNED)
+        all.repairs[chain].is_full = true;
 }
 
-/* The position of the node's complete stale replica; none if it has no such replica. It can catch
- * up if the node would ask for that, and the masters have acknowledged its report. A node that has
- * not heard of the split that made the chain, or of its latest restart, cannot tell. */
-static struct origin replica_on(struct world *world, const struct cm_node *node,
-                                const struct plan_row *row, bool *ret_can_catch_up)
+/* What a running node would report of the chain; NULL if it has nothing to report. */
+static const struct cn_chain *report_of(struct world *world, uint32_t node, uint32_t number,
+                                        struct wire_chain_report *ret_report)
 {
-    const struct sim_process *process = process_find(world, SIM_NODE, node->id);
+    const struct sim_process *process = process_find(world, SIM_NODE, node);
     const struct cn_core *core = process->is_up ? sim_node_core(process) : NULL;
-    const struct cn_chain *chain = core == NULL ? NULL : cn_chain_get(core, row->chain);
-    if (chain == NULL || !cn_chain_has_report(chain) ||
-        process->hello.incarnation != node->incarnation)
-        return (struct origin){0};
+    const struct cn_chain *chain = core == NULL ? NULL : cn_chain_get(core, number);
+    if (chain == NULL || !cn_chain_has_report(chain))
+        return NULL;
+    cn_chain_report(core, chain, ret_report);
+    return chain;
+}
+
+/* It counts once the masters have acknowledged the report. A node that has not heard of the split
+ * that made the chain, or of its latest restart, cannot tell whether it can catch up. */
+static struct replica replica_on(struct world *world, const struct plan_row *row, uint32_t node)
+{
     struct wire_chain_report report;
-    cn_chain_report(core, chain, &report);
-    if ((report.flags & (WIRE_REPORT_HOLDS | WIRE_REPORT_BLOCKED)) != WIRE_REPORT_HOLDS)
-        return (struct origin){0};
+    const struct cn_chain *chain = report_of(world, node, row->chain, &report);
+    if (chain == NULL ||
+        (report.flags & (WIRE_REPORT_HOLDS | WIRE_REPORT_BLOCKED)) != WIRE_REPORT_HOLDS)
+        return (struct replica){0};
     uint64_t restart = row->restarts_count == 0 ? 0 : row->restarts[row->restarts_count - 1].epoch;
-    *ret_can_catch_up = chain->row.epoch != 0 && cn_restart_epoch(chain) == restart &&
-                        chain->report_version == chain->report_acked &&
-                        cn_catch_up_judge(core, chain) == WIRE_RESYNC_RETURNED;
-    return report.applied;
+    bool is_told = chain->report_version == chain->report_acked;
+    return (struct replica){.is_complete = true,
+                            .can_catch_up =
+                                chain->row.epoch != 0 && cn_restart_epoch(chain) == restart &&
+                                report.applied.lsn != 0 &&
+                                (report.flags & (WIRE_REPORT_NEEDS_FULL | WIRE_REPORT_ROTTEN)) == 0,
+                            .position = report.applied,
+                            .fit_us = is_told ? world->now_us : 0};
 }
 
-static bool shares_a_host(struct cm_core *core, const struct plan_row *row,
-                          const struct cm_node *node)
+static bool is_steady(const struct world *world, const struct cm_state *state, uint32_t id)
 {
+    const struct cm_node *node = cm_state_node(state, id);
+    const struct heard *heard = &all.heard[id];
+    return node != NULL && node->state == WIRE_NODE_ALIVE &&
+           node->incarnation == heard->incarnation && world->now_us <= heard->beat_us + GAP_US;
+}
+
+/* The chain has a source, and its head serves and lacks no records (R39, R144). */
+static bool can_be_repaired(struct world *world, const struct cm_state *state,
+                            const struct plan_row *row)
+{
+    const uint32_t unfit = WIRE_REPORT_HOLDS | WIRE_REPORT_ROTTEN | WIRE_REPORT_SEEKS;
     for (uint32_t i = 0; i < row->members_count; i++) {
-        const struct cm_node *member = cm_state_node(core->state, row->members[i].node);
-        if (member != NULL &&
-            slice_equal(cm_topology_host(core, member), cm_topology_host(core, node)))
-            return true;
+        struct wire_chain_report report;
+        uint32_t id = row->members[i].node;
+        if (!is_steady(world, state, id) || report_of(world, id, row->chain, &report) == NULL ||
+            (report.flags & unfit) != 0)
+            return false;
     }
-    return false;
+    return true;
 }
 
-/* Every excuse for passing over a live node with a usable replica. */
-static bool is_excused(struct cm_core *core, const struct plan_row *row, const struct cm_node *node,
-                       const struct cm_live *live)
+/* Every reason to pass over a live node with a complete replica. */
+static bool is_excused(const struct world *world, const struct cm_state *state,
+                       const struct plan_row *row, uint32_t id)
 {
-    uint32_t tail = row->members[row->members_count - 1].node;
-    struct cm_wait wait = cm_patience(core, row->chain);
-    return node->is_draining ||                                              /* D31 */
-           cm_disk_is_bad(core, live) ||                                     /* R43 */
-           cm_link_is_cut(core, tail, node->id) ||                           /* R35 */
-           cm_link_is_remembered(core, tail, node->id) ||                    /* R35 */
-           cm_corruption_lacks_records(core, row->chain, row->members[0]) || /* R144 */
-           shares_a_host(core, row, node) ||                                 /* R71 */
-           cm_space_is_full(core, node->id) ||                               /* R72 */
-           (cm_space_is_limited(core, live) &&
-            cm_space_spare_bytes(core, live, CM_SPACE_REPAIR_PERCENT) == 0) || /* R157 */
-           (wait.is_anybody_back && !cm_patience_is_for(&wait, node->id));     /* D35 */
+    const struct heard *heard = &all.heard[id];
+    for (uint32_t i = 0; i < row->members_count && row->members_count >= row->write_floor; i++)
+        if (hosts_are_shared(world, id, row->members[i].node))
+            return true;                                                       /* R71 */
+    return cm_state_node(state, id)->is_draining ||                            /* D31 */
+           world->now_us < heard->unfit_us + LOOK_US * 3 ||                    /* R43, R157 */
+           (heard->cut_us != 0 && world->now_us < heard->cut_us + AVOIDED_US); /* R35 */
 }
 
-static void look(struct world *world, struct cm_core *core, const struct plan_row *row,
-                 bool is_choice)
+static void judge_replica(struct world *world, const struct plan_row *row, uint32_t id)
 {
-    struct repair *repair = &repairs[row->chain];
+    struct repair *repair = &all.repairs[row->chain];
+    const struct replica *replica = &repair->replicas[id];
+    if (replica->fit_us == 0 || repair->joiner.node == 0 || !repair->is_from_scratch ||
+        world->now_us <= replica->fit_us + REPLACED_US ||
+        world->now_us <= repair->joined_us + REPLACED_US)
+        return;
+    if (replica->can_catch_up)
+        repair->passed_over = id;
+    if (row->members_count < row->write_floor)
+        world_cost(world,
+                   "chain %u refuses writes while it is copied to node %u, but node %u has it",
+                   row->chain, repair->joiner.node, id);
+}
+
+static void look(struct world *world, const struct cm_state *state, const struct plan_row *row)
+{
+    struct repair *repair = &all.repairs[row->chain];
+    bool has_source = can_be_repaired(world, state, row);
     repair->looked_us = world->now_us;
-    bool has_source =
-        process_find(world, SIM_NODE, row->members[row->members_count - 1].node)->is_up;
     for (uint32_t id = 1; id <= world->options.nodes; id++) {
-        const struct cm_node *node = cm_state_node(core->state, id);
-        const struct cm_live *live = cm_live(core, id);
-        bool is_live = node != NULL && live != NULL && live->was_alive && live->is_reported &&
-                       live->incarnation == node->incarnation;
-        bool is_usable = false;
-        struct origin position =
-            is_live ? replica_on(world, node, row, &is_usable) : (struct origin){0};
-        is_usable = is_usable && position.lsn != 0 &&
-                    !excused(EXCUSE_JOINER_UNFIT, is_excused(core, row, node, live));
-        if (is_choice) {
-            repair->at_choice[id] = position;
-            repair->was_usable[id] = is_usable;
-        }
-        if (!is_usable || !has_source)
-            repair->usable_us[id] = 0;
-        else if (repair->usable_us[id] == 0)
-            repair->usable_us[id] = world->now_us;
-        else if (repair->is_from_scratch && row->joiner.node != 0 &&
-                 world->now_us > repair->usable_us[id] + REPLACED_US &&
-                 world->now_us > repair->joined_us + REPLACED_US &&
-                 core->books[row->chain].returner.node == 0)
-            repair->passed_over = id;
+        struct replica replica = replica_on(world, row, id);
+        struct replica *before = &repair->replicas[id];
+        if (!has_source || !is_steady(world, state, id) ||
+            excused(EXCUSE_JOINER_UNFIT, replica.fit_us != 0 && is_excused(world, state, row, id)))
+            replica.fit_us = 0;
+        if (replica.fit_us != 0 && before->fit_us != 0 &&
+            before->can_catch_up == replica.can_catch_up)
+            replica.fit_us = before->fit_us;
+        *before = replica;
+        judge_replica(world, row, id);
     }
 }
 
+static void count_start(struct world *world, const struct plan_row *row)
+{
+    struct repair *repair = &all.repairs[row->chain];
+    if (world->now_us >= repair->second_us + 1000000) {
+        repair->second_us = world->now_us;
+        memset(repair->starts, 0, sizeof repair->starts);
+    }
+    if (++repair->starts[row->joiner.node] > STARTS_PER_SECOND_MAX)
+        world_fail(world, "R199: node %u joins chain %u and is cancelled in a loop",
+                   row->joiner.node, row->chain);
+}
+
+/* The replicas are those of the last look, before the new joiner has begun to change its own. */
 static void note_joiner(struct world *world, const struct plan_row *row)
 {
-    struct repair *repair = &repairs[row->chain];
+    struct repair *repair = &all.repairs[row->chain];
     if (repair->is_full && repair->passed_over != 0 && cm_row_has_node(row, repair->joiner.node))
-        world_fail(world,
+        world_cost(world,
                    "chain %u was copied in full to node %u, but node %u could have caught up",
                    row->chain, repair->joiner.node, repair->passed_over);
     repair->joiner = row->joiner;
     repair->joined_us = world->now_us;
     repair->is_full = false;
     repair->passed_over = 0;
-    repair->is_from_scratch = repair->at_choice[row->joiner.node].lsn == 0;
-    for (uint32_t id = 1; id <= SIM_NODES_MAX && row->joiner.node != 0; id++)
-        if (repair->was_usable[id] &&
-            origin_compare(repair->at_choice[id], repair->at_choice[row->joiner.node]) > 0)
+    if (row->joiner.node == 0)
+        return;
+    count_start(world, row);
+    struct replica chosen = replica_on(world, row, row->joiner.node);
+    if (!chosen.is_complete)
+        chosen = repair->replicas[row->joiner.node];
+    repair->is_from_scratch = !chosen.is_complete;
+    for (uint32_t id = 1; id <= world->options.nodes; id++) {
+        const struct replica *replica = &repair->replicas[id];
+        if (replica->can_catch_up && replica->fit_us != 0 &&
+            world->now_us >= replica->fit_us + KNOWN_US &&
+            origin_compare(replica->position, chosen.position) > 0)
             repair->passed_over = id;
+    }
 }
 
 void joiners_observe(struct sim_process *master)
 {
     struct world *world = master->world;
-    const struct cm_core *own = server_core(sim_master_server(master));
-    struct cm_core *core = own->is_leader ? verify_leader_core(world) : NULL;
-    for (uint32_t i = 0; core == own && i < core->state->chain_count; i++) {
-        const struct plan_row *row = &core->state->chains[i].active;
-        struct repair *repair = &repairs[i];
-        if (repair->term != core->term)
-            *repair = (struct repair){.term = core->term, .joiner = row->joiner};
+    const struct cm_state *state = state_of_leader(master);
+    for (uint32_t i = 0; state != NULL && i < state->chain_count; i++) {
+        const struct plan_row *row = &state->chains[i].active;
+        struct repair *repair = &all.repairs[i];
+        if (repair->epoch == 0)
+            repair->joiner = row->joiner; /* a former leader chose it */
         if (!cm_member_equal(repair->joiner, row->joiner))
             note_joiner(world, row);
-        bool is_choice = core->books[i].proposal != repair->proposal;
-        repair->proposal = core->books[i].proposal;
-        if (row->members_count >= row->replicas) {
-            *repair = (struct repair){.term = core->term, .joiner = row->joiner};
-        } else if (is_choice || world->now_us >= repair->looked_us + LOOK_US) {
-            look(world, core, row, is_choice);
+        if (repair->epoch != row->epoch || world->now_us >= repair->looked_us + LOOK_US) {
+            if (row->members_count < row->replicas)
+                look(world, state, row);
+            else
+                memset(repair->replicas, 0, sizeof repair->replicas);
         }
+        repair->epoch = row->epoch;
     }
 }

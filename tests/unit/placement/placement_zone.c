@@ -20,6 +20,22 @@ START_TEST(shared_levels_are_whole_components_from_the_left)
 }
 END_TEST
 
+static uint32_t rank_in(const char *zone)
+{
+    const struct pl_node members[] = {{1, slice_of_text("a/1"), 1, 0},
+                                      {2, slice_of_text("b/1"), 1, 0},
+                                      {3, slice_of_text("b/2"), 1, 0}};
+    return pl_shared_rank(&(struct pl_node){4, slice_of_text(zone), 1, 0}, members, 3);
+}
+
+START_TEST(the_deepest_shared_level_ranks_before_their_sum)
+{
+    ck_assert_uint_lt(rank_in("c/1"), rank_in("a/2"));
+    ck_assert_uint_lt(rank_in("a/2"), rank_in("b/3"));
+    ck_assert_uint_lt(rank_in("b/3"), rank_in("a/1"));
+}
+END_TEST
+
 static uint32_t domains_of(const char *const *zones, uint32_t count, uint32_t wanted,
                            uint32_t *ret_domains)
 {
@@ -61,6 +77,7 @@ int main(void)
     Suite *suite = suite_create("zone");
     TCase *tcase = tcase_create("paths");
     tcase_add_test(tcase, shared_levels_are_whole_components_from_the_left);
+    tcase_add_test(tcase, the_deepest_shared_level_ranks_before_their_sum);
     tcase_add_test(tcase, widest_level_with_enough_domains_is_taken);
     tcase_add_test(tcase, nodes_without_a_zone_share_nothing);
     suite_add_tcase(suite, tcase);

@@ -268,18 +268,11 @@ START_TEST(who_returns_with_another_disk_is_not_waited_for)
     start();
     lose(2);
     world_run(&world, 5 * SECOND_US);
-    struct world_node *node = world_node(&world, 2);
-    node->disk = world_uuid(50);
-    memset(node->is_complete, 0, sizeof node->is_complete);
-    memset(node->epochs, 0, sizeof node->epochs);
-    for (uint32_t i = 0; i < world.node_count; i++)
-        world.nodes[i].syncs = false;
+    world_node(&world, 2)->disk = world_uuid(50);
     world_restart(&world, 2);
-    world_run(&world, SECOND_US);
-    uint32_t others = 0;
-    for (uint32_t i = 0; i < CHAINS; i++)
-        others += world_row(&world, i)->joiner.node != 0 && world_row(&world, i)->joiner.node != 2;
-    ck_assert_uint_gt(others, 0);
+    lose(2);
+    world_run(&world, 10 * SECOND_US);
+    ck_assert_uint_eq(short_chains(), 0);
     world_release(&world);
 }
 END_TEST

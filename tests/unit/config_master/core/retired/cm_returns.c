@@ -196,11 +196,12 @@ START_TEST(nodes_that_return_long_before_the_last_replica_copy_nothing)
     (void)run(5 * SECOND_US);
     stop_host('c');
     start_host('a');
+    start_host('b');
     (void)run(world.options.replace_after_us + SECOND_US);
     start_host('c');
     (void)run(SECOND_US / 10); /* the chains still name the joiners of before */
     ck_assert_uint_eq(run(8 * SECOND_US), 0);
-    expect_replicas(2);
+    expect_replicas(3);
     world_release(&world);
 }
 END_TEST
@@ -251,7 +252,7 @@ static unsigned replicas_known_on(uint32_t id)
 {
     unsigned count = 0;
     for (uint32_t chain = 0; chain < CHAINS; chain++)
-        count += cm_rescue_is_intact(world.core, id, chain);
+        count += cm_rescue_copy(world.core, id, chain) == JOIN_COPY_CURRENT;
     return count;
 }
 

@@ -1,4 +1,4 @@
-#include "config_master/core/leader/patience.h"
+#include "config_master/core/leader/absences.h"
 
 #include "base/buf.h"
 #include "base/contract.h"
@@ -7,7 +7,6 @@
 #include "base/planted.h"
 #include "config_master/core/leader/context.h"
 #include "config_master/core/leader/effects.h"
-#include "config_master/core/leader/links.h"
 #include "config_master/core/leader/live.h"
 #include "config_master/core/leader/rescue.h"
 #include "config_master/core/leader/topology.h"
@@ -20,17 +19,17 @@ enum { TOGETHER_US = 60000000 };
 
 /* A member of a chain, and when this master saw it leave; 0: it is there. Node 0: it left before
  * this master started. */
-struct cm_absence {
+struct place {
     struct wire_member member;
     uint64_t left_us;
 };
 
 struct cm_absences {
-    struct cm_absence places[BOUND_CHAIN_MEMBERS];
+    struct place places[BOUND_CHAIN_MEMBERS];
     uint32_t count;
 };
 
-static uint64_t replace_after_us(const struct cm_core *core)
+uint64_t cm_replace_after_us(const struct cm_core *core)
 {
     uint64_t usual_s = core->options.replace_after_us / 1000000;
     return cm_state_setting(core->state, "replace-after", usual_s) * 1000000;
@@ -45,7 +44,7 @@ static uint64_t return_wait_us(const struct cm_core *core)
 
 /* ---- who left, and when ---- */
 
-static void add_place(struct cm_absences *absences, struct cm_absence place)
+static void add_place(struct cm_absences *absences, struct place place)
 {
     if (absences->count < ARRAY_COUNT(absences->places))
         absences->places[absences->count++] = place;
@@ -59,31 +58,27 @@ static void note_row(struct cm_core *core, const struct plan_row *row)
     bool is_whole = row->members_count >= row->replicas;
     absences->count = 0;
     for (uint32_t i = 0; i < row->members_count; i++)
-        add_place(absences, (struct cm_absence){.member = row->members[i]});
+        add_place(absences, (struct place){.member = row->members[i]});
     for (uint32_t i = 0; i < before.count; i++) {
-        struct cm_absence place = before.places[i];
-        struct cm_live *live = cm_live(core, place.member.node);
-        bool is_back = cm_row_has_node(row, place.member.node);
-        if (is_back && place.left_us != 0 && live != NULL)
-            live->rejoined_us = core->now_us;
+        struct place place = before.places[i];
         if (place.left_us == 0)
             place.left_us = core->now_us;
-        if (!is_back && !is_whole)
+        if (!is_whole && !cm_row_has_node(row, place.member.node))
             add_place(absences, place);
     }
 }
 
-void cm_patience_node_changed(struct cm_core *core, const struct cm_node *node)
+void cm_absences_node_changed(struct cm_core *core, const struct cm_node *node)
 {
     struct cm_live *live = node->state == WIRE_NODE_ALIVE ? NULL : cm_live_add(core, node->id);
     if (live != NULL)
         live->down_us = core->now_us;
 }
 
-void cm_patience_reset(struct cm_core *core, bool is_founding)
+void cm_absences_reset(struct cm_core *core, bool is_founding)
 {
     for (uint32_t i = 0; i < core->state->node_count && !is_founding; i++)
-        cm_patience_node_changed(core, core->state->nodes[i]);
+        cm_absences_node_changed(core, core->state->nodes[i]);
     mem_free(core->absences);
     core->absence_count = core->state->chain_count;
     core->absences = mem_calloc(core->state->chain_capacity + 1u, sizeof *core->absences);
@@ -91,12 +86,12 @@ void cm_patience_reset(struct cm_core *core, bool is_founding)
         const struct plan_row *row = &core->state->chains[i].active;
         note_row(core, row);
         /* Who left before is not written down. */
-        for (uint32_t k = row->members_count; k < row->replicas && !is_founding; k++)
-            add_place(&core->absences[i], (struct cm_absence){.left_us = core->now_us});
+        if (row->members_count < row->replicas && !is_founding)
+            add_place(&core->absences[i], (struct place){.left_us = core->now_us});
     }
 }
 
-void cm_patience_grow(struct cm_core *core)
+void cm_absences_grow(struct cm_core *core)
 {
     const struct cm_state *state = core->state;
     core->absences =
@@ -107,13 +102,13 @@ void cm_patience_grow(struct cm_core *core)
     core->absence_count = state->chain_count;
 }
 
-void cm_patience_row_changed(struct cm_core *core, uint32_t chain)
+void cm_absences_row_changed(struct cm_core *core, uint32_t chain)
 {
     PRE(core->absence_count == core->state->chain_count);
     note_row(core, &core->state->chains[chain].active);
 }
 
-void cm_patience_removed(struct cm_core *core, uint32_t node)
+void cm_absences_removed(struct cm_core *core, uint32_t node)
 {
     for (uint32_t chain = 0; chain < core->absence_count; chain++) {
         struct cm_absences *absences = &core->absences[chain];
@@ -127,7 +122,7 @@ void cm_patience_removed(struct cm_core *core, uint32_t node)
 
 /* ---- maintenance ---- */
 
-void cm_patience_maintained(struct cm_core *core, uint32_t id)
+void cm_absences_maintained(struct cm_core *core, uint32_t id)
 {
     const struct cm_node *node = cm_state_node(core->state, id);
     struct cm_live *live = cm_live_add(core, id);
@@ -136,7 +131,7 @@ void cm_patience_maintained(struct cm_core *core, uint32_t id)
             node->maintenance_s == 0 ? 0 : core->now_us + node->maintenance_s * 1000000ull;
 }
 
-void cm_patience_maintenance_proposed(struct cm_core *core, uint32_t id)
+void cm_absences_maintenance_proposed(struct cm_core *core, uint32_t id)
 {
     struct cm_live *live = cm_live(core, id);
     if (live != NULL)
@@ -160,13 +155,13 @@ static void count_down(struct cm_core *core, const struct cm_node *node)
     if (live == NULL)
         return;
     if (live->maintenance_end_us == 0)
-        cm_patience_maintained(core, node->id);
+        cm_absences_maintained(core, node->id);
     uint64_t end_us = live->maintenance_end_us;
     uint64_t left_s = core->now_us >= end_us ? 0 : (end_us - core->now_us) / 1000000;
     if ((left_s > 0 && (left_s < 60 || left_s > node->maintenance_s / 4 * 3)) ||
         core->now_us < live->maintenance_due_us)
         return;
-    cm_patience_maintenance_proposed(core, node->id);
+    cm_absences_maintenance_proposed(core, node->id);
     struct cm_item item = {.kind = CM_ITEM_NODE_MAINTENANCE};
     item.u.node_maintenance.node = node->id;
     item.u.node_maintenance.seconds = (uint32_t)left_s;
@@ -238,7 +233,7 @@ static void record_return(struct cm_core *core, const struct cm_node *node)
     cm_propose_item(core, &item);
 }
 
-void cm_patience_tick(struct cm_core *core)
+void cm_absences_tick(struct cm_core *core)
 {
     for (uint32_t i = 0; i < core->state->node_count; i++) {
         count_down(core, core->state->nodes[i]);
@@ -256,164 +251,53 @@ uint64_t cm_expected_until_us(const struct cm_core *core, const struct cm_node *
 uint64_t cm_awaited_until_us(const struct cm_core *core, const struct cm_node *node,
                              uint64_t since_us, bool is_urgent)
 {
-    uint64_t patience_us = replace_after_us(core);
+    uint64_t patience_us = cm_replace_after_us(core);
     if (is_urgent)
         patience_us = u64_min(patience_us, core->options.last_copies_us);
     return u64_max(since_us + patience_us, cm_expected_until_us(core, node));
 }
 
-/* ---- whom a chain waits for ---- */
+/* ---- former members ---- */
 
-/* Since it became known. One that was removed and heard again has a fresh record, and has not. */
-static bool has_left_a_chain(const struct cm_node *node)
+/* The node left before this master started, as far as the list of retired copies shows. A node that
+ * registered later, perhaps after it was removed, cannot have. A resync takes its target off the
+ * list, which must not change the answer, or the resync would be cancelled for lack of space. */
+static struct cm_absence guess(const struct cm_core *core, const struct plan_row *row,
+                               const struct cm_node *node)
 {
-    return node->fence_version != 0;
-}
-
-static bool is_on_a_members_host(const struct cm_core *core, const struct plan_row *row,
-                                 const struct cm_node *node)
-{
-    for (uint32_t i = 0; i < row->members_count; i++) {
-        const struct cm_node *member = cm_state_node(core->state, row->members[i].node);
-        if (member != NULL &&
-            slice_equal(cm_topology_host(core, member), cm_topology_host(core, node)))
-            return true;
+    const struct cm_state *state = core->state;
+    const struct wire_retired name = {.kind = WIRE_RETIRED_REPLICA, .subject = row->chain};
+    bool may_have_copy = state->features >= FEATURES_RETIRED
+                             ? cm_retired_find(cm_retired_disk(state, node), &name) != NULL
+                             : node->fence_version != 0 && !cm_is_alive(core, node->id);
+    bool has_served =
+        may_have_copy && node->history.registered_index <= state->chains[row->chain].shrunk_index;
+    bool is_former = has_served || row->joiner.node == node->id ||
+                     cm_rescue_copy(core, node->id, row->chain) != JOIN_COPY_NONE;
+    for (uint32_t i = 0; i < state->retired_copies.count && !is_former; i++) {
+        const struct cm_retired_disk *disk = &state->retired_copies.disks[i];
+        is_former = disk->node == node->id && cm_retired_find(disk, &name) != NULL;
     }
-    return false;
+    return (struct cm_absence){.is_former = is_former, .has_served = has_served};
 }
 
-/* Who left before this master started: some node that is away and could have been the one.
- * A node that registered later, perhaps after it was removed, cannot. Nobody is waited for on a
- * guess while a live node of another host has the replica. */
-static const struct cm_node *guess_absent(const struct cm_core *core, const struct plan_row *row)
+struct cm_absence cm_absence_of(const struct cm_core *core, const struct plan_row *row,
+                                const struct cm_node *node)
 {
-    for (uint32_t i = 0; i < core->state->node_count; i++) {
-        const struct cm_node *node = core->state->nodes[i];
-        if (cm_is_alive(core, node->id) && cm_rescue_is_intact(core, node->id, row->chain) &&
-            !node->is_draining && !is_on_a_members_host(core, row, node))
-            return NULL;
-    }
-    for (uint32_t i = 0; i < core->state->node_count; i++) {
-        const struct cm_node *node = core->state->nodes[i];
-        if (!cm_is_alive(core, node->id) && !cm_row_has_node(row, node->id) && node->weight > 0 &&
-            has_left_a_chain(node) &&
-            node->history.registered_index <= core->state->chains[row->chain].shrunk_index)
-            return node;
-    }
-    return NULL;
-}
-
-static const struct cm_node *absent_node(const struct cm_core *core, const struct plan_row *row,
-                                         const struct cm_absence *place)
-{
-    if (place->left_us == 0)
-        return NULL;
-    if (place->member.node == 0)
-        return guess_absent(core, row);
-    const struct cm_node *node = cm_state_node(core->state, place->member.node);
-    bool has_its_disk = node != NULL && cm_history_is_same_disk(node, place->member.incarnation);
-    return has_its_disk ? node : NULL;
-}
-
-/* Who has returned gets as much time again to begin, and goes on as long as it takes back one chain
- * after the other: it is copied to in a few of them at a time. */
-static uint64_t waited_until_us(const struct cm_core *core, const struct cm_node *node,
-                                uint64_t left_us)
-{
-    uint64_t patience_us = replace_after_us(core);
-    uint64_t since_us = left_us;
-    const struct cm_live *live = map_get(&core->lives, node->id);
-    if (live != NULL && live->was_alive && patience_us > 0) {
-        uint64_t returned_us = u64_max(live->alive_since_us, core->since_us);
-        uint64_t latest_us = left_us + u64_max(patience_us, return_wait_us(core));
-        since_us = u64_max(since_us, u64_min(returned_us, latest_us));
-        since_us = u64_max(since_us, live->rejoined_us);
-    }
-    return cm_awaited_until_us(core, node, since_us, false);
-}
-
-/* It lives, and could not be copied to: the tail does not reach it. */
-static bool is_cut_off(const struct cm_core *core, const struct plan_row *row, uint32_t node)
-{
-    uint32_t tail = row->members[row->members_count - 1].node;
-    return cm_is_alive(core, node) &&
-           (cm_link_is_cut(core, tail, node) || cm_link_is_remembered(core, tail, node));
-}
-
-/* With `on_other_hosts`, only those that would add a host to the chain. */
-static struct cm_wait find_awaited(const struct cm_core *core, uint32_t chain, bool on_other_hosts)
-{
-    const struct plan_row *row = &core->state->chains[chain].active;
-    const struct cm_absences *absences = &core->absences[chain];
-    struct cm_wait wait = {.until_us = UINT64_MAX};
+    const struct cm_absences *absences = &core->absences[row->chain];
     for (uint32_t i = 0; i < absences->count; i++) {
-        const struct cm_node *node = absent_node(core, row, &absences->places[i]);
-        uint64_t until_us = node == NULL || node->is_draining || is_cut_off(core, row, node->id)
-                                ? 0
-                                : waited_until_us(core, node, absences->places[i].left_us);
-        if (until_us <= core->now_us || (on_other_hosts && is_on_a_members_host(core, row, node)))
+        const struct place *place = &absences->places[i];
+        struct cm_absence absence = {.is_former = true};
+        if (place->member.node == node->id)
+            absence.has_served = cm_history_is_same_disk(node, place->member.incarnation);
+        else if (place->member.node == 0)
+            absence = guess(core, row, node); /* that place is the last one */
+        else
             continue;
-        wait.nodes[wait.count++] = node->id;
-        wait.until_us = u64_min(wait.until_us, until_us);
-        wait.is_anybody_back = wait.is_anybody_back || cm_is_alive(core, node->id);
+        if (absence.has_served && core->state->features >= FEATURES_PATIENCE &&
+            !PLANTED(R198_NOBODY_AWAITED))
+            absence.until_us = cm_awaited_until_us(core, node, place->left_us, false);
+        return absence;
     }
-    return wait;
-}
-
-struct cm_wait cm_patience(const struct cm_core *core, uint32_t chain)
-{
-    const struct plan_row *row = &core->state->chains[chain].active;
-    uint32_t missing = row->members_count < row->replicas ? row->replicas - row->members_count : 0;
-    if (core->state->features < FEATURES_PATIENCE || row->members_count <= 1 || missing == 0 ||
-        row->members_count < row->write_floor)
-        return (struct cm_wait){0};
-    struct cm_wait wait = find_awaited(core, chain, false);
-    /* A chain that was down to one replica may have taken another disk of a former member's host.
-     * That member must not then take the place of one on another host (R156). */
-    if (wait.count > missing) {
-        struct cm_wait spread = find_awaited(core, chain, true);
-        if (spread.count >= missing)
-            return spread;
-    }
-    return wait.count >= missing ? wait : (struct cm_wait){0};
-}
-
-/* A stale replica stops being one when its resync begins. The answer must not change then, or that
- * resync would be cancelled and begun again without end. */
-static bool may_have_left(const struct cm_core *core, uint32_t chain, const struct cm_live *live)
-{
-    const struct plan_row *row = &core->state->chains[chain].active;
-    const struct cm_node *node = cm_state_node(core->state, live->node);
-    const struct wire_retired name = {.kind = WIRE_RETIRED_REPLICA, .subject = chain};
-    return row->joiner.node == live->node || core->state->node_count <= row->replicas ||
-           live->old_copies > 0 ||
-           (node != NULL && cm_retired_find(cm_retired_disk(core->state, node), &name) != NULL);
-}
-
-bool cm_patience_misses(const struct cm_core *core, uint32_t chain, const struct cm_live *live)
-{
-    const struct cm_absences *absences = &core->absences[chain];
-    for (uint32_t i = 0; i < absences->count; i++) {
-        uint32_t node = absences->places[i].member.node;
-        if (absences->places[i].left_us != 0 &&
-            (node == live->node || (node == 0 && may_have_left(core, chain, live))))
-            return true;
-    }
-    return false;
-}
-
-uint64_t cm_patience_again_us(const struct cm_core *core, uint32_t chain)
-{
-    struct cm_wait wait = cm_patience(core, chain);
-    return wait.count > 0 && !wait.is_anybody_back ? wait.until_us
-                                                   : core->now_us + core->options.silence_us;
-}
-
-bool cm_patience_is_for(const struct cm_wait *wait, uint32_t node)
-{
-    for (uint32_t i = 0; i < wait->count; i++) {
-        if (wait->nodes[i] == node)
-            return true;
-    }
-    return false;
+    return (struct cm_absence){0};
 }

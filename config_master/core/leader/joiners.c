@@ -1,0 +1,294 @@
+#include "config_master/core/leader/joiners.h"
+
+#include "base/buf.h"
+#include "base/generic/u64.h"
+#include "base/planted.h"
+#include "config_master/core/leader/absences.h"
+#include "config_master/core/leader/books.h"
+#include "config_master/core/leader/context.h"
+#include "config_master/core/leader/corruption.h"
+#include "config_master/core/leader/disks.h"
+#include "config_master/core/leader/links.h"
+#include "config_master/core/leader/live.h"
+#include "config_master/core/leader/rescue.h"
+#include "config_master/core/leader/resyncs.h"
+#include "config_master/core/leader/space.h"
+#include "config_master/core/leader/topology.h"
+
+/* Nodes that start together report within this many grace periods of a chain's restart. */
+enum { SOON_GRACES = 10 };
+
+/* R199: the cancelled resyncs of one chain to one process. */
+struct pause {
+    uint64_t incarnation;
+    uint32_t cancels;
+    uint64_t until_us;
+};
+
+static uint64_t soon_us(const struct cm_core *core)
+{
+    return SOON_GRACES * core->options.restart_grace_us;
+}
+
+static uint32_t tail_of(const struct plan_row *row)
+{
+    return row->members[row->members_count - 1].node;
+}
+
+static uint64_t pause_key(const struct plan_row *row, uint32_t node)
+{
+    return (uint64_t)node << 32 | row->chain;
+}
+
+/* ---- whether a node can join, and when ---- */
+
+static bool is_heard(const struct cm_live *live, const struct cm_node *node)
+{
+    return live != NULL && live->was_alive && live->is_reported &&
+           live->incarnation == node->incarnation;
+}
+
+/* Nobody knows when these end, so the chain does not wait for the node at all (R35, D31). */
+static bool is_ruled_out(const struct cm_core *core, const struct plan_row *row,
+                         const struct cm_node *node)
+{
+    uint32_t tail = tail_of(row);
+    return node->is_draining ||
+           (cm_is_alive(core, node->id) &&
+            (cm_link_is_cut(core, tail, node->id) || cm_link_is_remembered(core, tail, node->id)));
+}
+
+/* R43, R62, R144 */
+static bool is_barred(const struct cm_core *core, const struct plan_row *row, uint32_t node)
+{
+    const struct cm_live *live = map_get(&core->lives, node);
+    return (live != NULL && cm_disk_is_bad(core, live)) ||
+           cm_rescue_blocks(core, node, row->chain) || cm_corruption_spares(core, row->chain, node);
+}
+
+static uint64_t admitted_us(const struct cm_core *core, const struct plan_row *row,
+                            const struct cm_live *live)
+{
+    const struct pause *pause = map_get(&core->join_pauses, pause_key(row, live->node));
+    bool is_paused = pause != NULL && pause->incarnation == live->incarnation;
+    return u64_max(live->readmit_us, is_paused ? pause->until_us : 0);
+}
+
+bool cm_joiners_admits(const struct cm_core *core, const struct plan_row *row, uint32_t node)
+{
+    const struct cm_node *known = cm_state_node(core->state, node);
+    const struct cm_live *live = map_get(&core->lives, node);
+    return known != NULL && is_heard(live, known) && !is_ruled_out(core, row, known) &&
+           !is_barred(core, row, node) && core->now_us >= admitted_us(core, row, live);
+}
+
+/* A node may be about to report if this leader is new, or if a node of its host has just started.
+ */
+static uint64_t starting_until_us(const struct cm_core *core, const struct cm_node *node)
+{
+    const struct cm_live *own = map_get(&core->lives, node->id);
+    uint64_t since_us = own == NULL || own->was_alive || own->beat_us == 0 ? core->since_us : 0;
+    for (uint32_t i = 0; i < core->state->node_count; i++) {
+        const struct cm_node *other = core->state->nodes[i];
+        const struct cm_live *live = map_get(&core->lives, other->id);
+        if (live != NULL && live->was_alive && live->alive_since_us > since_us &&
+            slice_equal(cm_topology_host(core, other), cm_topology_host(core, node)))
+            since_us = live->alive_since_us;
+    }
+    return since_us == 0 ? 0 : since_us + soon_us(core);
+}
+
+/* 0 if this end has room for the resync. Otherwise it is waited for while its resyncs advance. */
+static uint64_t busy_until_us(const struct cm_core *core, const struct plan_row *row, uint32_t end,
+                              enum cm_resync_kind kind)
+{
+    const struct cm_live *live = map_get(&core->lives, end);
+    bool has_own = end == tail_of(row) && row->joiner.node != 0 &&
+                   cm_resync_kind_for(cm_resync_began_with(core, row)) == kind;
+    if (live == NULL || live->resyncs[kind].count < core->options.joins_per_node_max + has_own)
+        return 0;
+    return live->resyncs[kind].advanced_us + u64_max(cm_replace_after_us(core), soon_us(core));
+}
+
+/* Leaves `entry` away unless the node is ready or busy. */
+static void find_state(const struct cm_core *core, const struct plan_row *row,
+                       const struct cm_node *node, struct join_node *entry)
+{
+    const struct cm_live *live = map_get(&core->lives, node->id);
+    if (is_barred(core, row, node->id))
+        return;
+    uint64_t until_us =
+        is_heard(live, node) ? admitted_us(core, row, live) : starting_until_us(core, node);
+    if (until_us > core->now_us + soon_us(core))
+        return;
+    if (until_us <= core->now_us) {
+        if (!is_heard(live, node))
+            return;
+        enum cm_resync_kind kind = cm_resync_kind_for(entry->copy);
+        until_us = u64_max(busy_until_us(core, row, tail_of(row), kind),
+                           busy_until_us(core, row, node->id, kind));
+    }
+    entry->state = until_us == 0 ? JOIN_READY : JOIN_BUSY;
+    entry->until_us = until_us;
+}
+
+/* ---- what it has, and what it has space for ---- */
+
+/* A former member is believed to have its replica until it reports. What it reports after a split,
+ * or after an interrupted resync, is a part that lacks little. */
+static enum join_copy find_copy(const struct cm_core *core, const struct plan_row *row,
+                                const struct cm_node *node, bool has_served)
+{
+    if (!is_heard(map_get(&core->lives, node->id), node))
+        return has_served ? JOIN_COPY_CURRENT : JOIN_COPY_NONE;
+    enum join_copy copy = cm_rescue_copy(core, node->id, row->chain);
+    if (!has_served || copy >= JOIN_COPY_COMPLETE)
+        return copy;
+    return copy == JOIN_COPY_PART && row->members_count < row->write_floor ? JOIN_COPY_COMPLETE
+                                                                           : JOIN_COPY_PART;
+}
+
+/* A chain below its write floor refuses puts until it is repaired, so clients gain from giving it
+ * half of their space. A node that has a copy needs space only for the difference. */
+static enum join_space find_space(const struct cm_core *core, const struct plan_row *row,
+                                  uint32_t node)
+{
+    const struct cm_live *live = map_get(&core->lives, node);
+    uint32_t percent = row->members_count < row->write_floor ? (CM_SPACE_REPAIR_PERCENT + 100) / 2
+                                                             : CM_SPACE_REPAIR_PERCENT;
+    if (cm_space_is_limited(core, live) && live->is_full)
+        return JOIN_SPACE_FULL;
+    if (node == row->joiner.node)
+        return cm_space_is_overfilled(core, live, percent) ? JOIN_SPACE_OVER : JOIN_SPACE_FITS;
+    bool has_copy = live != NULL && live->old_copies > 0 &&
+                    cm_rescue_copy(core, node, row->chain) != JOIN_COPY_NONE;
+    uint64_t bytes = has_copy ? 1 : cm_space_chain_bytes(core, row->chain);
+    return cm_space_spare_bytes(core, live, percent) < bytes ? JOIN_SPACE_OVER : JOIN_SPACE_FITS;
+}
+
+static bool is_crowded(const struct cm_core *core, const struct plan_row *row)
+{
+    for (uint32_t i = 0; i < row->members_count; i++) {
+        const struct cm_live *live = map_get(&core->lives, row->members[i].node);
+        if (live != NULL && cm_space_used_percent(live) >= CM_SPACE_WARN_PERCENT)
+            return true;
+    }
+    return false;
+}
+
+/* ---- the table ---- */
+
+static struct join_node entry_of(const struct cm_core *core, const struct plan_row *row,
+                                 const struct cm_node *node)
+{
+    const struct cm_live *live = map_get(&core->lives, node->id);
+    struct cm_absence absence = cm_absence_of(core, row, node);
+    struct join_node entry = {
+        .node = node->id,
+        .state = JOIN_AWAY,
+        .until_us = absence.until_us,
+        .is_former = absence.is_former,
+        .copy = find_copy(core, row, node, absence.has_served),
+        .position = cm_rescue_position(core, node, row->chain),
+        .space = find_space(core, row, node->id),
+        .load = live == NULL ? 0 : live->load,
+    };
+    if (node->id == row->joiner.node) {
+        entry.state = JOIN_READY;
+        entry.copy = cm_resync_began_with(core, row);
+    } else {
+        find_state(core, row, node, &entry);
+    }
+    return entry;
+}
+
+static struct join_input input_of(const struct cm_core *core, const struct plan_row *row)
+{
+    return (struct join_input){.now_us = core->now_us,
+                               .members = row->members_count,
+                               .replicas = row->replicas,
+                               .write_floor = row->write_floor,
+                               .is_crowded = is_crowded(core, row)};
+}
+
+struct join_decision cm_joiners_plan(const struct cm_core *core, const struct plan_row *row)
+{
+    const struct cm_state *state = core->state;
+    if (row->members_count >= row->replicas)
+        return (struct join_decision){.kind = JOIN_NOBODY};
+    struct pl_node members[BOUND_CHAIN_MEMBERS];
+    uint32_t members_count = cm_topology_members(core, row, members);
+    struct join_node nodes[BOUND_NODES];
+    struct join_input input = input_of(core, row);
+    input.nodes = nodes;
+    for (uint32_t i = 0; i < state->node_count; i++) {
+        /* Each chain begins with another node, so that ties are spread. */
+        const struct cm_node *node = state->nodes[(i + row->chain) % state->node_count];
+        struct pl_node placed = cm_topology_node(core, node);
+        bool is_joiner = node->id == row->joiner.node;
+        if (!is_joiner &&
+            (placed.weight == 0 || cm_row_has_node(row, node->id) || is_ruled_out(core, row, node)))
+            continue;
+        struct join_node *entry = &nodes[input.nodes_count++];
+        *entry = entry_of(core, row, node);
+        entry->shared = pl_shared_rank(&placed, members, members_count);
+        entry->weight = placed.weight > 0 ? placed.weight : 1;
+        input.joiner = is_joiner ? entry : input.joiner;
+    }
+    return join_plan(&input);
+}
+
+bool cm_joiners_lacks_space(const struct cm_core *core, const struct plan_row *row, uint32_t node)
+{
+    struct join_input input = input_of(core, row);
+    struct join_node entry = entry_of(core, row, cm_state_node(core->state, node));
+    return !join_has_space(&input, &entry);
+}
+
+struct cm_wait cm_joiners_wait(const struct cm_core *core, uint32_t chain)
+{
+    const struct plan_row *row = &core->state->chains[chain].active;
+    struct join_decision plan = cm_joiners_plan(core, row);
+    struct cm_wait wait = {.until_us = plan.until_us, .substitute = plan.best.node};
+    if (plan.kind == JOIN_QUEUE && plan.best.is_former && row->members_count > 1 &&
+        row->members_count >= row->write_floor)
+        plan.awaited[plan.awaited_count++] = plan.best.node;
+    for (uint32_t i = 0; i < core->state->node_count && plan.awaited_count > 0; i++) {
+        uint32_t node = core->state->nodes[i]->id;
+        for (uint32_t k = 0; k < plan.awaited_count; k++) {
+            if (plan.awaited[k] != node)
+                continue;
+            wait.nodes[wait.count++] = node;
+            wait.is_anybody_back = wait.is_anybody_back || cm_is_alive(core, node);
+        }
+    }
+    return wait;
+}
+
+/* ---- what follows ---- */
+
+void cm_joiners_started(struct cm_core *core, const struct plan_row *row, enum join_copy copy)
+{
+    core->books[row->chain].joiner_copy = copy;
+    cm_resyncs_add(core, row, row->joiner.node, cm_resync_kind_for(copy));
+}
+
+/* A chain that has filled its joiner is larger than assumed, and must not fill one disk after the
+ * other. If its own disks are nearly full too, the growth was more likely the work of clients. */
+void cm_joiners_cancelled(struct cm_core *core, const struct plan_row *row)
+{
+    uint64_t copied = cm_space_copied_bytes(core, row);
+    if (copied > 0 && find_space(core, row, row->joiner.node) != JOIN_SPACE_FITS)
+        cm_space_assume_bytes(core, row->chain, is_crowded(core, row) ? copied : 2 * copied);
+    struct pause *pause = map_get(&core->join_pauses, pause_key(row, row->joiner.node));
+    if (pause == NULL) {
+        pause = mem_calloc(1, sizeof *pause);
+        (void)map_put(&core->join_pauses, pause_key(row, row->joiner.node), pause);
+    }
+    if (pause->incarnation != row->joiner.incarnation ||
+        core->now_us >
+            pause->until_us + (CM_EVIDENCE_AGE * cm_readmit_delay_us(core, pause->cancels)))
+        *pause = (struct pause){.incarnation = row->joiner.incarnation};
+    if (!PLANTED(R199_NO_PAUSE))
+        pause->until_us = core->now_us + cm_readmit_delay_us(core, ++pause->cancels);
+}

@@ -1,0 +1,217 @@
+/* The leader's choice of a joiner when a rebuild meets something else (R197, R199). plan_join.c has
+ * the decision itself, and cm_patience.c the wait for a node that is away. */
+#include <string.h>
+
+#include "base/features.h"
+#include "tests/unit/base/suite.h"
+#include "tests/unit/config_master/core/world.h"
+
+#define SECOND_US 1000000ULL
+
+static struct world world;
+static uint64_t nonce;
+static uint64_t synced_epochs[WORLD_CHAINS];
+
+static void admin(enum wire_admin_op op, uint64_t a, uint64_t b, const char *name)
+{
+    world_admin(&world, world_connect(&world, WIRE_ROLE_CLIENT, 0, 0), op, a, b, name, ++nonce);
+    ck_assert_int_eq(world_reply_err(&world), ERR_OK);
+}
+
+static uint32_t joiner_of(uint32_t chain)
+{
+    return world_row(&world, chain)->joiner.node;
+}
+
+/* Every resync advances, but ends only by finish_resync(). */
+static void report_resyncs(const struct world_node *node, struct wire_heartbeat *beat)
+{
+    static struct wire_job jobs[WORLD_CHAINS];
+    static struct wire_chain_report reports[WORLD_CHAINS];
+    for (uint32_t i = 0; i < beat->chains_count; i++) {
+        uint32_t chain = beat->chains[i].chain;
+        reports[i] = beat->chains[i];
+        if (!node->is_tail[chain] || joiner_of(chain) == 0)
+            continue;
+        reports[i].flags |= reports[i].epoch == synced_epochs[chain] ? WIRE_REPORT_SYNCED : 0;
+        jobs[beat->jobs_count++] = (struct wire_job){.kind = WIRE_JOB_RESYNC,
+                                                     .chain = chain,
+                                                     .epoch = reports[i].epoch,
+                                                     .position = world.now_us};
+    }
+    beat->chains = reports;
+    beat->jobs = jobs;
+}
+
+/* One node for each letter, which names its host. */
+static void start(const char *hosts, uint32_t chains)
+{
+    const struct wire_master_info master = {
+        .master = 1, .reachable = true, .features = FEATURES_KNOWN};
+    world_init(&world);
+    world.options.replace_after_us = 10 * SECOND_US;
+    cm_core_free(world.core);
+    world.core = cm_core_new(&world.options, 7, world.now_us);
+    world_step(&world, &(struct cm_event){
+                           .kind = CM_EVENT_MASTERS, .masters = &master, .masters_count = 1});
+    world_become_leader(&world);
+    for (; *hosts != '\0'; hosts++) {
+        struct world_node *node = world_add_node(&world, world.node_count + 1);
+        node->profile.host = slice_of(hosts, 1);
+        node->proves = true;
+    }
+    world_run(&world, 3 * SECOND_US);
+    admin(WIRE_ADMIN_INIT_CHAINS, chains, 3, "");
+    admin(WIRE_ADMIN_SETTING_SET, 2, 0, "write-floor");
+    world_run(&world, 5 * SECOND_US);
+    memset(synced_epochs, 0, sizeof synced_epochs);
+    world.on_beat = report_resyncs;
+}
+
+static void replace_disk(uint32_t id)
+{
+    world_kill(&world, id);
+    world_obituary(&world, id);
+    world_run(&world, 2 * SECOND_US);
+    struct world_node *node = world_node(&world, id);
+    node->disk = world_uuid(50);
+    memset(node->is_complete, 0, sizeof node->is_complete);
+    memset(node->epochs, 0, sizeof node->epochs);
+    world_restart(&world, id);
+    world_run(&world, 2 * SECOND_US);
+}
+
+static void await_joiner(uint32_t chain, uint32_t node, uint64_t most_us)
+{
+    for (uint64_t end_us = world.now_us + most_us; joiner_of(chain) != node;) {
+        ck_assert_msg(world.now_us < end_us, "node %u joins, not %u", joiner_of(chain), node);
+        world_run(&world, 10000);
+    }
+}
+
+static void finish_resync(uint32_t chain)
+{
+    uint32_t members = world_row(&world, chain)->members_count;
+    synced_epochs[chain] = world_row(&world, chain)->epoch;
+    world_run(&world, 200000);
+    ck_assert_uint_eq(world_row(&world, chain)->members_count, members + 1);
+}
+
+/* Node 1 has left the chain while node 3 is being filled. */
+static void expect_the_survivor_first(void)
+{
+    await_joiner(0, 1, 2 * SECOND_US);
+    ck_assert_uint_eq(world_row(&world, 0)->members_count, 1);
+    world_run(&world, 20 * SECOND_US);
+    ck_assert_uint_eq(joiner_of(0), 1);
+    world_node(&world, 1)->is_rotten[0] = false;
+    finish_resync(0);
+    await_joiner(0, 3, SECOND_US);
+    world_release(&world);
+}
+
+START_TEST(a_corrupt_survivor_returns_before_the_empty_disk)
+{
+    start("abc", 1);
+    replace_disk(3);
+    ck_assert_uint_eq(joiner_of(0), 3);
+    world_node(&world, 1)->is_rotten[0] = true;
+    expect_the_survivor_first();
+}
+END_TEST
+
+START_TEST(a_survivor_whose_resync_was_interrupted_returns_before_the_empty_disk)
+{
+    start("abc", 1);
+    replace_disk(3);
+    world_kill(&world, 1);
+    world_obituary(&world, 1);
+    world_run(&world, SECOND_US);
+    world_node(&world, 1)->is_complete[0] = false;
+    world_restart(&world, 1);
+    expect_the_survivor_first();
+}
+END_TEST
+
+START_TEST(a_survivor_whose_disk_stalls_returns_before_the_empty_disk_each_time)
+{
+    start("abc", 1);
+    replace_disk(3);
+    for (int i = 0; i < 2; i++) {
+        world_node(&world, 1)->disk_since_us = world.now_us;
+        world_run(&world, 3 * SECOND_US);
+        ck_assert_uint_eq(world_row(&world, 0)->members_count, 1);
+        world_node(&world, 1)->disk_since_us = 0;
+        await_joiner(0, 1, SECOND_US);
+        finish_resync(0);
+        await_joiner(0, 3, 2 * SECOND_US);
+    }
+    world_release(&world);
+}
+END_TEST
+
+/* Each resync takes longer than replace-after. */
+START_TEST(a_replaced_disk_gets_its_chains_and_its_neighbour_gets_none)
+{
+    enum { CHAINS = 16 };
+    start("aabbcc", CHAINS);
+    replace_disk(6);
+    for (int round = 0; round < CHAINS / 4; round++) {
+        world_run(&world, 15 * SECOND_US);
+        uint32_t joiners[CHAINS];
+        for (uint32_t chain = 0; chain < CHAINS; chain++)
+            joiners[chain] = joiner_of(chain);
+        for (uint32_t chain = 0; chain < CHAINS; chain++)
+            if (joiners[chain] != 0)
+                finish_resync(chain);
+    }
+    ck_assert_uint_eq(cm_state_memberships(cm_core_state(world.core), 5, NULL), CHAINS / 2);
+    ck_assert_uint_eq(cm_state_memberships(cm_core_state(world.core), 6, NULL), CHAINS / 2);
+    world_release(&world);
+}
+END_TEST
+
+START_TEST(a_chain_that_refuses_writes_gets_the_next_free_resync)
+{
+    start("abc", 8);
+    replace_disk(3);
+    ck_assert_uint_eq(joiner_of(0), 3);
+    ck_assert_uint_eq(joiner_of(7), 0);
+    world_node(&world, 1)->is_rotten[7] = world_node(&world, 1)->is_blocked[7] = true;
+    world_run(&world, SECOND_US);
+    ck_assert_uint_eq(world_row(&world, 7)->members_count, 1);
+    finish_resync(0);
+    ck_assert_uint_eq(joiner_of(7), 3);
+    world_release(&world);
+}
+END_TEST
+
+/* A full node that has missed a split finds out only as a joiner that it cannot take part. */
+START_TEST(a_joiner_that_is_cancelled_each_time_is_tried_less_and_less_often)
+{
+    start("abc", 1);
+    replace_disk(3);
+    text_clear(&world.story);
+    for (int i = 0; i < 6000; i++) {
+        world_node(&world, 3)->is_blocked[0] = joiner_of(0) == 3;
+        world_run(&world, 10000);
+    }
+    uint32_t starts = 0;
+    for (const char *at = text_cstr(&world.story); (at = strstr(at, "ADD_JOINER")) != NULL; at++)
+        starts++;
+    ck_assert_uint_ge(starts, 3);
+    ck_assert_uint_le(starts, 8);
+    world_node(&world, 3)->is_blocked[0] = false;
+    world_kill(&world, 3);
+    world_restart(&world, 3);
+    await_joiner(0, 3, 2 * SECOND_US); /* a new process has no pause */
+    world_release(&world);
+}
+END_TEST
+
+SUITE_MAIN("cm_joiners", a_corrupt_survivor_returns_before_the_empty_disk,
+           a_survivor_whose_resync_was_interrupted_returns_before_the_empty_disk,
+           a_survivor_whose_disk_stalls_returns_before_the_empty_disk_each_time,
+           a_replaced_disk_gets_its_chains_and_its_neighbour_gets_none,
+           a_chain_that_refuses_writes_gets_the_next_free_resync,
+           a_joiner_that_is_cancelled_each_time_is_tried_less_and_less_often)
