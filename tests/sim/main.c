@@ -13,6 +13,7 @@
 #include "chainnode/core/cn_core.h"
 #include "config_master/core/state/cm_state.h"
 #include "tests/lib/kv_tree.h"
+#include "tests/sim/check/check_failover.h"
 #include "tests/sim/check/check_torn.h"
 #include "tests/sim/check/excuses.h"
 #include "tests/sim/coding/coding.h"
@@ -29,6 +30,8 @@
 enum {
     PREPARE_US = 20000000,
     QUIET_US = 90000000,
+    LATE_US = 30000000, /* from the end of the faults until the cluster has healed */
+    WORLDS_PER_COST = 1000,
     SETTLE_US = 8000000,
     FIXED_SEEDS = 12,
     FIXED_SECONDS = 90
@@ -44,6 +47,7 @@ static struct {
     uint64_t operations;
     uint64_t excused; /* those of them that a restart of their chain overlapped */
 } judged;
+static uint64_t costly_worlds;
 
 /* What the command line says in place of the seed; 0: nothing. */
 static struct sim_options wanted;
@@ -51,9 +55,11 @@ static struct sim_options wanted;
 struct outcome {
     bool failed;
     char failure[512];
+    char cost[160];
     uint64_t trace_hash;
     uint64_t steps;
     uint64_t quiet_after_us;
+    uint64_t failover_us;
     uint64_t stripes;
     uint32_t restarts;
     uint64_t operations;
@@ -220,6 +226,9 @@ static void live(struct world *world, struct outcome *outcome)
         return;
     }
     outcome->quiet_after_us = world->now_us - healed_at;
+    if (outcome->quiet_after_us > LATE_US)
+        world_cost(world, "the cluster has healed only %llu s after the last fault",
+                   (unsigned long long)(outcome->quiet_after_us / 1000000));
     coding_note_outdated_stubs(world);
     if (world->options.hosts)
         hosts_verify(world);
@@ -249,6 +258,8 @@ static void live(struct world *world, struct outcome *outcome)
         workload_check(world->workload);
     if (world->operations_judged == 0)
         world_fail(world, "no history was judged");
+    if (!world->failed && !world->options.overload)
+        outcome->failover_us = verify_failover(world);
 }
 
 static struct outcome run_world(const struct sim_options *options)
@@ -273,6 +284,10 @@ static struct outcome run_world(const struct sim_options *options)
     agreement_release(world);
     outcome.failed = world->failed;
     (void)snprintf(outcome.failure, sizeof outcome.failure, "%s", text_cstr(&world->failure));
+    if (!world->failed && world->cost.length > 0) {
+        text_format(outcome.cost, sizeof outcome.cost, "COST: %s; ", text_cstr(&world->cost));
+        costly_worlds++;
+    }
     outcome.trace_hash = world->trace_hash;
     outcome.steps = world->steps;
     outcome.counts = *workload_counts(world->workload);
@@ -298,8 +313,9 @@ static bool report(const struct sim_options *options, const struct outcome *outc
     (void)printf(
         "seed=%llu hash=%016llx nodes=%u chains=%u replicas=%u steps=%llu reads=%llu "
         "lists=%llu abandoned=%llu buckets=%llu acknowledged=%llu refused=%llu unknown=%llu "
-        "failed=%llu stripes=%llu quiet_ms=%llu deletions=%llu restarts=%u judged=%llu/%llu "
-        "excuses=%s %s%s\n",
+        "failed=%llu stripes=%llu quiet_ms=%llu failover_ms=%llu deletions=%llu restarts=%u "
+        "judged=%llu/%llu "
+        "excuses=%s %s%s%s\n",
         (unsigned long long)options->seed, (unsigned long long)outcome->trace_hash, options->nodes,
         options->chains, options->replicas, (unsigned long long)outcome->steps,
         (unsigned long long)outcome->counts.reads, (unsigned long long)outcome->counts.lists,
@@ -307,10 +323,10 @@ static bool report(const struct sim_options *options, const struct outcome *outc
         (unsigned long long)outcome->counts.done, (unsigned long long)outcome->counts.refused,
         (unsigned long long)outcome->counts.unknown, (unsigned long long)outcome->counts.failed,
         (unsigned long long)outcome->stripes, (unsigned long long)(outcome->quiet_after_us / 1000),
-        (unsigned long long)outcome->deletions, outcome->restarts,
-        (unsigned long long)outcome->operations_judged, (unsigned long long)outcome->operations,
-        text_cstr(&excuses), outcome->failed ? "FAILED: " : "ok",
-        outcome->failed ? outcome->failure : "");
+        (unsigned long long)(outcome->failover_us / 1000), (unsigned long long)outcome->deletions,
+        outcome->restarts, (unsigned long long)outcome->operations_judged,
+        (unsigned long long)outcome->operations, text_cstr(&excuses), outcome->cost,
+        outcome->failed ? "FAILED: " : "ok", outcome->failed ? outcome->failure : "");
     text_release(&excuses);
     (void)fflush(stdout);
     return !outcome->failed;
@@ -398,12 +414,18 @@ static int run_suite(uint64_t budget_s, uint64_t ticks, uint64_t first)
     uint64_t seed = ((uint64_t)now.tv_sec * 1000003u + (uint64_t)now.tv_nsec) % 1000000000u;
     if (first > 0)
         seed = first;
-    for (; good && seconds() - start < budget_s; seed++)
-        good = run_seed(seed, ticks, false);
+    wanted.counts_costs = true;
+    uint64_t fresh = 0;
+    for (; good && seconds() - start < budget_s; fresh++)
+        good = run_seed(seed + fresh, ticks, false);
+    /* Rounded up: one cost among a few dozen worlds does not show that the rate is too high. */
+    good = good && costly_worlds <= (fresh + WORLDS_PER_COST - 1) / WORLDS_PER_COST;
     if (good)
         print_coverage();
     print_resyncs();
     print_judged(stdout);
+    (void)printf("%llu of %llu fresh worlds had a cost; 1 in %d may\n",
+                 (unsigned long long)costly_worlds, (unsigned long long)fresh, WORLDS_PER_COST);
     (void)printf("%llu worlds, %llu simulated seconds in %llu s: %s\n",
                  (unsigned long long)ledger.worlds,
                  (unsigned long long)(ledger.simulated_us / 1000000),
@@ -522,6 +544,8 @@ static int usage(void)
         "       catena-sim --merge-coverage FILES...\n"
         "with --masters N --nodes N --clients N: in place of what the seed says\n"
         "     --check-every K: the cores' deep checks each K steps\n"
+        "     --count-costs: a world that heals late or with a needless copy says COST, and "
+        "passes\n"
         "     --stops: the cluster is stopped now and then in every world\n"
         "     --splits: chains are split in every world\n"
         "     --readers: all members read, now and then, in every world\n"
@@ -617,6 +641,8 @@ int main(int argc, char **argv)
             i++;
         else if (strcmp(argv[i], "--trace") == 0)
             print = true;
+        else if (strcmp(argv[i], "--count-costs") == 0)
+            wanted.counts_costs = true;
         else if (strcmp(argv[i], "--drains") == 0)
             wanted.drains = true;
         else if (strcmp(argv[i], "--hosts") == 0)

@@ -111,6 +111,7 @@ struct sim_options choose_options(const struct sim_options *wanted, uint64_t see
         .check_every = wanted->check_every == 0 ? 1 : wanted->check_every,
     };
     options.is_mute = wanted->is_mute;
+    options.counts_costs = wanted->counts_costs;
     options.drains = wanted->drains;
     options.donors = wanted->donors;
     options.old_copies = wanted->old_copies;
