@@ -66,7 +66,8 @@
     F(U64, snapshot_last, 0)  /* both are 0 if none does, or if that is not known */               \
     F(BOOL, is_named, 0)      /* a key of a lost range; it has no version */                       \
     F(BOOL, may_be_deleted, 0) /* is_named: it may have been deleted before the loss */            \
-    F(U64, bucket_id, 0)       /* of the bucket that has those snapshots */
+    F(U64, bucket_id, 0)       /* of the bucket that has those snapshots */                        \
+    F(U32, awaited, 0) /* lost: a node that could not be asked, and may have a piece; 0: none */
 
 #define WIRE_FIELDS_damage_listed(F)                                                               \
     F(U64, request, 0)                                                                             \

@@ -26,7 +26,8 @@ enum wire_fate_kind {
 #define WIRE_FIELDS_fate_ask(F)                                                                    \
     F(U64, request, 0)                                                                             \
     F(STRUCT, stripe, stripe)                                                                      \
-    F(BOOL, is_lost, 0) /* too few fragments of this stripe are intact */
+    F(BOOL, is_lost, 0) /* the holder cannot get enough fragments of this stripe */                \
+    F(U32, awaited, 0)  /* is_lost: a node that could not be asked for one; 0: none */
 
 /* The answer repeats the first two fields. Request 0 is a hint from another holder (R107). */
 #define WIRE_FIELDS_fate(F)                                                                        \
