@@ -364,6 +364,8 @@ struct cn_fragment_counts {
     uint64_t corrupt;       /* counter */
 };
 void cn_core_fragments(const struct cn_core *core, struct cn_fragment_counts *ret_counts);
+/* How often keys of fragments could not be read. The driver then rebuilds the store (R205). */
+uint64_t cn_core_fragment_index_failures(const struct cn_core *core);
 
 /* A number for everything that decides what the core does next, disk excepted: for models that
  * explore states (tests/model). Equal states give equal numbers, whatever their history. Of clocks

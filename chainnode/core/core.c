@@ -437,7 +437,7 @@ void cn_core_step(struct cn_core *core, const struct cn_event *event, struct cn_
         cn_recv_folder(core, event);
         break;
     case CN_EVENT_FRAGMENT_CORRUPT:
-        cn_recv_fragment_corrupt(core, event->fragment);
+        (void)cn_recv_fragment_corrupt(core, event->fragment);
         break;
     case CN_EVENT_FRAGMENTS_SCRUBBED:
         cn_holder_scrubbed(core);

@@ -178,6 +178,15 @@ static void step_unreadable_tables(struct node *node)
         node_look_for_bad_tables(node);
 }
 
+/* R205. The value log has the fragments of a corrupt block, and their siblings may be too few. */
+static void step_fragment_index(struct node *node)
+{
+    uint64_t failures = cn_core_fragment_index_failures(node->core);
+    if (failures != node->index_failures && node->can_rebuild && !node->is_halted)
+        node_look_for_bad_tables(node);
+    node->index_failures = failures;
+}
+
 static void step_verified(struct node *node)
 {
     struct verifier_done done;
@@ -273,6 +282,7 @@ static void batch(struct node *node, struct transport_event *events, uint32_t co
         node_step(node, &tick);
     struct cn_event flush = {.kind = CN_EVENT_FLUSH};
     node_step(node, &flush);
+    step_fragment_index(node);
     if (node->is_halted)
         return;
     note_saved_findings(node);

@@ -148,6 +148,7 @@ struct node {
     atomic_bool has_unread_fragments; /* the scrub has met a corrupt SST file among them */
     atomic_uint walks_unsaved; /* over the fragments: ended, with findings that are not durable */
     unsigned walks_stepped;    /* those of them that the core has been told of */
+    uint64_t index_failures;   /* the last cn_core_fragment_index_failures */
     atomic_bool may_journal;   /* the cluster's level allows it (FEATURES_JOURNAL) */
     atomic_bool may_upgrade_store; /* the same for FEATURES_STORE_UPGRADE */
 };

@@ -26,7 +26,7 @@ struct catena_damaged {
     struct catena_version version; /* as catena_info.version */
     struct catena_version id;      /* of the version; {0, 0} in a bucket without versions */
     uint64_t pieces;               /* corrupt chunks on all nodes, or records; 0: not known */
-    bool is_lost;                  /* true: no running node has an intact copy; false: in repair */
+    bool is_lost;  /* no running node supplies it (see `awaited`); false: in repair */
     bool is_coded; /* too few of its fragments are left; `nodes` has the head of its chain */
     uint32_t nodes[CATENA_DAMAGED_NODES_MAX]; /* those whose replica is corrupt */
     size_t node_count;
@@ -60,6 +60,9 @@ struct catena_damaged_list {
     struct catena_lost_key *lost_keys;          /* sorted by bucket and key */
     size_t lost_key_count;
     bool is_searching; /* a node is still looking for lost keys: ask again */
+    /* [count] For an item with is_lost: a node that is down or could not be asked, and may have
+     * what is missing. Only with 0 has every node of the cluster been asked. */
+    uint32_t *awaited;
 };
 
 /* Asks every running node which corruption it knows of in the chains that it serves, and which

@@ -116,7 +116,7 @@ void cn_recv_fate_ask(struct cn_core *core, const struct cn_event *event)
         fate = WIRE_FATE_PENDING;
     if (fate == WIRE_FATE_DEAD && cn_may_be_set_aside(core, chain, ask->stripe.attempt))
         fate = WIRE_FATE_UNKNOWN;
-    cn_lost_stripe_note(core, &ask->stripe, ask->is_lost && fate != WIRE_FATE_DEAD);
+    cn_lost_stripe_note(core, &ask->stripe, ask->is_lost && fate != WIRE_FATE_DEAD, ask->awaited);
     const struct wire_message answer = {
         .type = WIRE_FATE,
         .u.fate = {.request = ask->request, .stripe = ask->stripe, .fate = (uint8_t)fate}};

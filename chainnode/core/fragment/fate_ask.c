@@ -13,13 +13,10 @@ struct cn_chain *cn_chain_of_stripe(const struct cn_core *core, const struct wir
     return cn_chain_get(core, pl_hashed_chain(stripe->owner, founded, core->chain_count));
 }
 
-void cn_fate_ask(struct cn_core *core, uint64_t request, const struct wire_stripe *stripe,
-                 bool is_lost)
+void cn_fate_ask(struct cn_core *core, struct wire_fate_ask ask)
 {
-    const struct cn_chain *chain = cn_chain_of_stripe(core, stripe);
-    const struct wire_message ask = {
-        .type = WIRE_FATE_ASK,
-        .u.fate_ask = {.request = request, .stripe = *stripe, .is_lost = is_lost}};
+    const struct cn_chain *chain = cn_chain_of_stripe(core, &ask.stripe);
+    const struct wire_message message = {.type = WIRE_FATE_ASK, .u.fate_ask = ask};
     if (chain != NULL && chain->row.members_count > 0)
-        cn_send_any(core, chain->row.members[0].node, &ask);
+        cn_send_any(core, chain->row.members[0].node, &message);
 }

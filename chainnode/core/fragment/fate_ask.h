@@ -6,8 +6,7 @@
 
 /* Sends FATE_ASK to the head of the chain that owns the stripe. A head that cannot answer yet stays
  * silent, so the caller repeats the question. */
-void cn_fate_ask(struct cn_core *core, uint64_t request, const struct wire_stripe *stripe,
-                 bool is_lost);
+void cn_fate_ask(struct cn_core *core, struct wire_fate_ask ask);
 /* That chain, according to the installed map; NULL if it is not known. */
 struct cn_chain *cn_chain_of_stripe(const struct cn_core *core, const struct wire_stripe *stripe);
 

@@ -175,6 +175,7 @@ static void advance(struct cn_core *core, struct fetch *fetch)
     uint32_t expected = fetch->arrived | ask_again(core, fetch);
     uint64_t due_us = UINT64_MAX;
     uint32_t away = 0;
+    uint32_t awaited = 0;
     bool is_any_away = fetch->sources_count == 0;
     for (unsigned i = 0; i < fetch->sources_count; i++) {
         struct source *source = &fetch->sources[i];
@@ -187,10 +188,13 @@ static void advance(struct cn_core *core, struct fetch *fetch)
             due_us = source->due_us;
         if (source->state == SOURCE_AWAY)
             away |= 1u << source->slot;
+        if (source->state == SOURCE_AWAY && (awaited == 0 || source->tries > 0))
+            awaited = source->node;
         /* An outgoing holder that the masters know to be down may never return. */
         if (source->state == SOURCE_AWAY && (!source->is_outgoing || source->tries > 0))
             is_any_away = true;
     }
+    fetch->result.awaited = awaited;
     fetch->result.may_return = __builtin_popcount(fetch->arrived | away) >= fetch->shape.data;
     if (due_us == UINT64_MAX)
         finish(fetch, is_any_away ? ERR_UNREACHABLE : ERR_NOT_FOUND, NULL);
@@ -246,7 +250,8 @@ void cn_recv_fragment(struct cn_core *core, const struct cn_event *event)
         fetch == NULL || fetch->is_decoding ? NULL : source_of(fetch, event->node, answer->slot);
     if (source == NULL || answer->err == ERR_BUSY || answer->err == ERR_SHORTAGE)
         return;
-    source->state = SOURCE_ANSWERED;
+    /* R205: a holder that cannot read its index may still have the fragment. */
+    source->state = answer->err == ERR_NOT_READY ? SOURCE_AWAY : SOURCE_ANSWERED;
     if (answer->err == ERR_OK) {
         CN_FRAGMENT_STATE(core)->latency_us =
             ((7 * CN_FRAGMENT_STATE(core)->latency_us) + core->now_us - source->asked_us) / 8;

@@ -289,7 +289,7 @@ static void adopt_recount(struct cn_core *core, struct cn_slot *slot)
 }
 
 /* Merges as many names as a page has, so it never passes the end of a page that was cut off.
- * Keys that cannot be read count as missing: writing them makes the driver repair the store. */
+ * Keys that cannot be read count as missing, in case the driver cannot repair the store. */
 static void compare_names(struct cn_core *core, struct cn_slot *slot)
 {
     struct cn_audit *audit = slot->audit;
@@ -317,7 +317,7 @@ static void compare_names(struct cn_core *core, struct cn_slot *slot)
         cn_slot_sum_add(&slot->recount, scan.key, kv_scan_length(&scan), 1);
         own = next_own(&scan);
     }
-    audit->has_unread |= kv_scan_end(&scan) != ERR_OK;
+    audit->has_unread |= cn_slot_scan_end(core, &scan) != ERR_OK;
     slot->is_behind |= audit->missing_count > 0 && audit->sum_tries == SUM_TRIES;
     slot->position++;
     cn_audit_ask_again(slot);
@@ -380,7 +380,7 @@ void cn_audit_recount_former(struct cn_core *core, struct cn_slot *slot)
         slot->audited = cn_fragment_key(CN_FRAGMENTS, &name, CN_SCOPE_STRIPE);
         cn_slot_sum_add(&slot->recount, scan.key, kv_scan_length(&scan), 1);
     }
-    slot->has_recount_failed = kv_scan_end(&scan) != ERR_OK;
+    slot->has_recount_failed = cn_slot_scan_end(core, &scan) != ERR_OK;
     holder->next_page_us = core->now_us + ((uint64_t)NAME_US * limit);
     cn_holder_wake(core, holder->next_page_us);
     if (counted == limit || slot->has_recount_failed)

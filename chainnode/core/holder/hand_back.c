@@ -236,7 +236,8 @@ static void run_phase(struct cn_core *core, const struct cn_slot *slot, uint32_t
         compare(core, slot);
         break;
     case PHASE_ASK:
-        cn_fate_ask(core, state->request, &state->stripe, false);
+        cn_fate_ask(core,
+                    (struct wire_fate_ask){.request = state->request, .stripe = state->stripe});
         break;
     case PHASE_SEND:
         read_fragment(core, slot, holder);

@@ -261,6 +261,11 @@ void cn_holder_report(struct cn_core *core)
     cn_lost_history_report(core, report);
 }
 
+uint64_t cn_core_fragment_index_failures(const struct cn_core *core)
+{
+    return core->holder == NULL ? 0 : core->holder->index_failures;
+}
+
 void cn_core_fragments(const struct cn_core *core, struct cn_fragment_counts *ret_counts)
 {
     const struct cn_holder *holder = core->holder;

@@ -99,11 +99,14 @@ void cn_recv_fragment_delete(struct cn_core *core, const struct cn_event *event)
 
 /* ---- reads ---- */
 
-void cn_recv_fragment_corrupt(struct cn_core *core, const struct cn_fragment_name *name)
+bool cn_recv_fragment_corrupt(struct cn_core *core, const struct cn_fragment_name *name)
 {
     struct cn_slot *slot = cn_slot_find(core, name->stripe.group, name->slot);
     if (slot != NULL)
         (void)cn_slot_change(core, slot, CN_SLOT_CORRUPT, &name->stripe);
+    struct kv_scan scan = cn_slot_scan(core, name, CN_SCOPE_STRIPE, (struct cn_fragment_key){0});
+    (void)cn_slot_scan_next(&scan);
+    return cn_slot_scan_end(core, &scan) == ERR_OK;
 }
 
 /* Request numbers are unique for each sender. After a collision the sender only asks again. */
@@ -119,13 +122,14 @@ static void was_read(struct cn_core *core, const struct cn_work *work)
         .type = WIRE_FRAGMENT,
         .u.fragment = {.request = work->token, .slot = work->slot, .err = work->err},
         .payload = work->bytes};
+    const struct cn_fragment_name name = {work->stub.stripe, work->slot};
     if (work->err == ERR_OK)
         answer.u.fragment.stub = wire_stub_encode(&work->stub, stub);
+    else if ((work->err == ERR_CORRUPT || work->err == ERR_IO) &&
+             !cn_recv_fragment_corrupt(core, &name))
+        answer.u.fragment.err = ERR_NOT_READY;
     cn_send_any(core, work->node, &answer);
     (void)map_remove(&cn_holder(core)->reads, key_of_read(work->node, work->token, work->slot));
-    const struct cn_fragment_name name = {work->stub.stripe, work->slot};
-    if (work->err == ERR_CORRUPT || work->err == ERR_IO)
-        cn_recv_fragment_corrupt(core, &name);
 }
 
 void cn_recv_fragment_get(struct cn_core *core, const struct cn_event *event)
@@ -181,7 +185,7 @@ void cn_recv_fragment_list(struct cn_core *core, const struct cn_event *event)
     }
 }
 
-static enum err list_names(const struct cn_core *core, const struct cn_slot_change *change,
+static enum err list_names(struct cn_core *core, const struct cn_slot_change *change,
                            struct buf *names)
 {
     size_t length = 0;
@@ -189,7 +193,7 @@ static enum err list_names(const struct cn_core *core, const struct cn_slot_chan
     for (; length < names->length && cn_slot_scan_next(&scan); length += WIRE_STRIPE_NAME_BYTES)
         memcpy(names->data + length, scan.key.data + CN_SCOPE_SLOT, WIRE_STRIPE_NAME_BYTES);
     names->length = length;
-    return kv_scan_end(&scan);
+    return cn_slot_scan_end(core, &scan);
 }
 
 static void answer_list(struct cn_core *core, const struct cn_slot_change *change)

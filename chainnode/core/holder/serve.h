@@ -8,8 +8,9 @@ void cn_recv_fragment_put(struct cn_core *core, const struct cn_event *event);
 void cn_recv_fragment_delete(struct cn_core *core, const struct cn_event *event);
 void cn_recv_fragment_get(struct cn_core *core, const struct cn_event *event);
 void cn_recv_fragment_list(struct cn_core *core, const struct cn_event *event);
-/* The record stays, because the fault may pass, until a verified fragment replaces it. */
-void cn_recv_fragment_corrupt(struct cn_core *core, const struct cn_fragment_name *name);
+/* The record stays, because the fault may pass, until a verified fragment replaces it. False:
+ * it is the key that cannot be read, so the fragment may be intact. */
+bool cn_recv_fragment_corrupt(struct cn_core *core, const struct cn_fragment_name *name);
 /* Answers the request behind a change that is durable, if there was one. */
 void cn_slot_change_answer(struct cn_core *core, const struct cn_slot_change *change);
 

@@ -181,6 +181,13 @@ bool cn_slot_scan_next(struct kv_scan *scan)
     return true;
 }
 
+enum err cn_slot_scan_end(struct cn_core *core, struct kv_scan *scan)
+{
+    enum err err = kv_scan_end(scan);
+    cn_holder(core)->index_failures += err == ERR_CORRUPT;
+    return err;
+}
+
 uint32_t cn_stripes_per_page(const struct cn_core *core)
 {
     uint32_t limit = core->options.stripes_listed_max;

@@ -120,6 +120,7 @@ struct cn_holder {
     bool is_searching; /* the slots have not all been searched for what those lost */
     uint64_t search_due_us;
 
+    uint64_t index_failures;          /* scans that have met keys which cannot be read */
     struct cn_fragment_counts counts; /* only the counters, and `unsaved` */
 };
 
@@ -152,6 +153,8 @@ void cn_slot_sum_add(struct cn_slot_sum *sum, struct slice key, size_t bytes, in
 struct kv_scan cn_slot_scan(const struct cn_core *core, const struct cn_fragment_name *name,
                             enum cn_fragment_scope scope, struct cn_fragment_key after);
 bool cn_slot_scan_next(struct kv_scan *scan);
+/* As kv_scan_end. ERR_CORRUPT means that keys cannot be read, which the driver is told (R205). */
+enum err cn_slot_scan_end(struct cn_core *core, struct kv_scan *scan);
 /* How many names this node asks for in one FRAGMENT_LIST. */
 uint32_t cn_stripes_per_page(const struct cn_core *core);
 

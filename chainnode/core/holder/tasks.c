@@ -79,9 +79,24 @@ void cn_tasks_cancel(struct cn_core *core, const struct cn_slot *slot)
 /* ---- the fate of an attempt ---- */
 
 /* Not at the first failure, which may have raced with the stripe's coding. */
+static bool is_unreadable(const struct cn_task *task)
+{
+    return task->is_rebuild && task->is_marked && task->fetch->err != ERR_OK;
+}
+
 static bool is_lost(const struct cn_task *task)
 {
-    return task->is_rebuild && task->is_marked && task->fetch->err != ERR_UNREACHABLE;
+    return is_unreadable(task) && task->fetch->err != ERR_UNREACHABLE;
+}
+
+/* R206: the question also tells the head whether to list the stripe's object. */
+static void ask_head(struct cn_core *core, const struct cn_task *task)
+{
+    cn_fate_ask(core,
+                (struct wire_fate_ask){.request = task->request,
+                                       .stripe = task->stripe,
+                                       .is_lost = is_unreadable(task),
+                                       .awaited = is_unreadable(task) ? task->fetch->awaited : 0});
 }
 
 static void tell_siblings(struct cn_core *core, const struct cn_task *task)
@@ -114,7 +129,7 @@ static void ask(struct cn_core *core, struct cn_task *task)
     if (task->awaited != 0)
         tell_siblings(core, task);
     else
-        cn_fate_ask(core, task->request, &task->stripe, is_lost(task));
+        ask_head(core, task);
 }
 
 /* R105: a restarted chain never says that a half-sent stripe is dead. But the stripe may only look
@@ -278,6 +293,10 @@ static void fetched(struct cn_core *core, struct cn_task *task)
         return;
     }
     (void)cn_slot_put(core, task->slot, &fetch->stub, fetch->bytes);
+    if (task->is_marked) { /* an earlier round may have had it listed; the answer is ignored */
+        task->request = cn_request_new(core);
+        ask_head(core, task);
+    }
     task->slot->position++;
     holder->counts.rebuilt++;
     holder->counts.rebuilt_bytes += fetch->bytes->length;

@@ -17,6 +17,7 @@ enum { REPORTED_MAX = 16384, REPORT_VALID_US = 180000000, PAGE_WORK = 4096, OWNE
 struct reported {
     uint64_t chunks; /* a bit for each lost chunk of the run */
     uint64_t until_us;
+    uint32_t awaited; /* of the last report */
 };
 
 static uint64_t hash_of(const struct wire_stripe *stripe)
@@ -26,7 +27,8 @@ static uint64_t hash_of(const struct wire_stripe *stripe)
     return hash_bytes(slice_of(name, WIRE_ATTEMPT_NAME_BYTES), 0);
 }
 
-void cn_lost_stripe_note(struct cn_core *core, const struct wire_stripe *stripe, bool is_lost)
+void cn_lost_stripe_note(struct cn_core *core, const struct wire_stripe *stripe, bool is_lost,
+                         uint32_t awaited)
 {
     struct map *lost = &CN_REPAIR(core)->lost_stripes;
     struct reported *run = map_get(lost, hash_of(stripe));
@@ -36,7 +38,7 @@ void cn_lost_stripe_note(struct cn_core *core, const struct wire_stripe *stripe,
         (void)map_put(lost, hash_of(stripe), run);
     }
     if (run != NULL && is_lost)
-        *run = (struct reported){run->chunks | chunk, core->now_us + REPORT_VALID_US};
+        *run = (struct reported){run->chunks | chunk, core->now_us + REPORT_VALID_US, awaited};
     else if (run != NULL)
         run->chunks &= ~chunk;
 }
@@ -74,18 +76,35 @@ bool cn_lost_stripes_may_exist(struct cn_core *core, bool *is_incomplete)
     return CN_REPAIR(core)->lost_stripes.count > 0;
 }
 
-/* *ret_first: the index of the first lost chunk, if there is one. */
+/* A node that is down and had a complete slot; 0: there is none. */
+static uint32_t absent_holder(const struct cn_core *core, const struct wire_group *group)
+{
+    for (uint32_t i = 0; group != NULL && i < group->slots_count; i++) {
+        const struct wire_group_slot *slot = &group->slots[i];
+        uint32_t node = slot->is_complete ? slot->node : slot->outgoing;
+        if (node != 0 &&
+            !cn_holder_is_alive(core, node, slot->is_complete ? &slot->disk : &slot->outgoing_disk))
+            return node;
+    }
+    return 0;
+}
+
+/* If there is a lost chunk, *ret_first is the index of the first, and *ret_awaited a node that may
+ * have a fragment of it, or 0. */
 static unsigned count_lost(const struct cn_core *core, const struct cn_attempt *attempt,
-                           uint32_t *ret_first)
+                           uint32_t *ret_first, uint32_t *ret_awaited)
 {
     const struct wire_group *group = cn_group(core, attempt->group);
     *ret_first = attempt->first;
-    if (group == NULL || cn_group_margin(core, group) < 0)
+    if (group == NULL || cn_group_margin(core, group) < 0) {
+        *ret_awaited = absent_holder(core, group);
         return attempt->end - attempt->first;
+    }
     struct wire_stripe stripe = cn_attempt_stripe(attempt, 0);
     const struct reported *run = map_get(&CN_REPAIR(core)->lost_stripes, hash_of(&stripe));
     if (run == NULL || run->chunks == 0)
         return 0;
+    *ret_awaited = run->awaited;
     while ((run->chunks >> (*ret_first % CN_RUN_CHUNKS_MAX) & 1) == 0)
         ++*ret_first;
     return (unsigned)__builtin_popcountll(run->chunks);
@@ -140,12 +159,15 @@ enum err cn_lost_stripes_next(struct cn_core *core, const struct cn_chain *chain
             break;
         search->upload = attempt.upload;
         uint32_t first_lost;
-        unsigned lost = count_lost(core, &attempt, &first_lost);
+        uint32_t awaited = 0;
+        unsigned lost = count_lost(core, &attempt, &first_lost, &awaited);
         if (++search->work > PAGE_WORK && is_next_upload)
             scan.err = ERR_BUSY;
         else if (lost > 0 && !search->item.lost)
             scan.err = begin_item(core, chain, &attempt, scan.value, first_lost, search);
         search->item.pieces += lost;
+        if (search->item.awaited == 0)
+            search->item.awaited = awaited;
     }
     enum err err = kv_scan_end(&scan);
     return err == ERR_OK && !search->item.lost ? ERR_NOT_FOUND : err;

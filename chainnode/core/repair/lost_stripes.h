@@ -5,8 +5,10 @@
 
 #include "chainnode/core/types/cn_internal.h"
 
-/* A holder has said whether too few fragments of a live stripe are intact. */
-void cn_lost_stripe_note(struct cn_core *core, const struct wire_stripe *stripe, bool is_lost);
+/* A holder has said whether it gets too few fragments of a live stripe, and which node it could not
+ * ask (R206). */
+void cn_lost_stripe_note(struct cn_core *core, const struct wire_stripe *stripe, bool is_lost,
+                         uint32_t awaited);
 void cn_lost_stripes_free(struct cn_core *core);
 /* False: there is nothing to search for. Sets *is_incomplete if holders have reported too much. */
 bool cn_lost_stripes_may_exist(struct cn_core *core, bool *is_incomplete);

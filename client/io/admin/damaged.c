@@ -21,6 +21,7 @@ struct finding {
     struct catena_damaged item;
     uint64_t snapshot_first; /* UINT64_MAX if there is none */
     uint64_t snapshot_last;
+    uint32_t awaited;
 };
 
 /* All snapshots of one bucket. */
@@ -45,6 +46,7 @@ struct asking {
     struct finding *findings;
     size_t count;
     bool is_denied;
+    uint32_t absent; /* a node that is down or has not answered; 0: none */
 };
 
 static void note_incomplete(struct asking *asking, size_t place, const char *why)
@@ -61,8 +63,11 @@ static void end_node(struct asking *asking, size_t place, const char *why)
 {
     asking->is_awaited[place] = false;
     asking->awaited--;
-    if (why != NULL)
-        note_incomplete(asking, place, why);
+    if (why == NULL)
+        return;
+    note_incomplete(asking, place, why);
+    if (asking->absent == 0)
+        asking->absent = asking->cluster->nodes[place].node;
 }
 
 /* Under the bucket's own name, a value of its snapshots would be taken for the current object. */
@@ -77,6 +82,14 @@ static char *copy_bucket(const struct wire_damaged *item)
     return text;
 }
 
+static bool is_registered(const struct catena_cluster *cluster, uint32_t node)
+{
+    for (size_t i = 0; i < cluster->node_count; i++)
+        if (cluster->nodes[i].node == node)
+            return true;
+    return false;
+}
+
 static void add_item(struct asking *asking, uint32_t node, const struct wire_damaged *item)
 {
     asking->findings =
@@ -84,6 +97,7 @@ static void add_item(struct asking *asking, uint32_t node, const struct wire_dam
     struct finding *finding = &asking->findings[asking->count++];
     finding->snapshot_first = item->snapshot_last == 0 ? UINT64_MAX : item->snapshot_first;
     finding->snapshot_last = item->snapshot_last;
+    finding->awaited = is_registered(asking->cluster, item->awaited) ? item->awaited : 0;
     finding->item = (struct catena_damaged){
         .kind = item->kind <= WIRE_DAMAGED_RECORDS ? (enum catena_damaged_kind)item->kind
                                                    : CATENA_DAMAGED_UNNAMED,
@@ -182,6 +196,8 @@ static void ask_all(struct asking *asking)
         asking->awaited += asking->is_awaited[i];
         if (asking->is_awaited[i])
             transport_dial(asking->transport, cluster->nodes[i].address, i + 1, ANSWER_MS);
+        else if (asking->absent == 0)
+            asking->absent = cluster->nodes[i].node;
     }
     uint64_t until_us = clock_monotonic_us() + ANSWER_MS * UINT64_C(1000);
     for (uint64_t now_us; asking->awaited > 0 && (now_us = clock_monotonic_us()) < until_us;) {
@@ -257,6 +273,7 @@ static void absorb(struct finding *into, struct finding *other)
         last->nodes[last->node_count++] = item->nodes[0];
     into->snapshot_first = u64_min(into->snapshot_first, other->snapshot_first);
     into->snapshot_last = u64_max(into->snapshot_last, other->snapshot_last);
+    into->awaited = into->awaited != 0 ? into->awaited : other->awaited;
     item_release(item);
 }
 
@@ -353,9 +370,12 @@ static void fill_list(struct catena_client *client, const struct asking *asking,
     list->count = asking->count;
     list->items = mem_calloc(list->count + 1, sizeof *list->items);
     list->snapshots = mem_calloc(list->count + 1, sizeof *list->snapshots);
+    list->awaited = mem_calloc(list->count + 1, sizeof *list->awaited);
     for (size_t i = 0; i < list->count; i++) {
         const struct finding *finding = &asking->findings[i];
         list->items[i] = finding->item;
+        if (finding->item.is_lost) /* R206: any node may have a retired copy */
+            list->awaited[i] = finding->awaited != 0 ? finding->awaited : asking->absent;
         if (finding->snapshot_last != 0)
             list->snapshots[i] =
                 snapshots_of(catalog_of(client, result, finding->item.bucket), finding);
@@ -421,6 +441,7 @@ void catena_damaged_free(struct catena_damaged_list *list)
     mem_free(list->lost_keys);
     mem_free(list->items);
     mem_free(list->snapshots);
+    mem_free(list->awaited);
     struct result *result = CONTAINER_OF(list, struct result, list);
     while (result->catalogs != NULL) {
         struct catalog *catalog = result->catalogs;

@@ -160,6 +160,20 @@ static uint64_t find_unknown_group(const struct cm_core *core)
     return 0;
 }
 
+/* The holders that run can decode a stripe only if all of them have its fragment, and one does not.
+ */
+static bool has_gap_without_margin(const struct cm_coding *coding)
+{
+    for (uint32_t i = 0; i < coding->group_count; i++) {
+        const struct cm_group_facts *facts = &coding->by_margin[i]->facts;
+        for (uint32_t j = 0; j < cm_shape_width(facts->group->shape); j++)
+            if (facts->sources == facts->group->shape.k && facts->slots[j].source != NULL &&
+                !facts->slots[j].is_available)
+                return true;
+    }
+    return false;
+}
+
 void cm_coding_print_margins(const struct cm_core *core, struct text *text)
 {
     if (!is_in_use(core))
@@ -174,6 +188,10 @@ void cm_coding_print_margins(const struct cm_core *core, struct text *text)
                     (unsigned long long)unknown);
     if (status.groups_unreadable > 0) {
         print_unreadable(&coding->by_margin[0]->facts, status.groups_unreadable, text);
+    } else if (has_gap_without_margin(coding)) {
+        text_append(text,
+                    "A coding group without margin has corrupt or missing fragments, so objects "
+                    "may be unreadable: catena admin damaged lists them. ");
     }
     if (status.groups_degraded > status.groups_unreadable && coding->slots_homeless > 0)
         print_degraded(&status,

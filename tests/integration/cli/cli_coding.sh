@@ -120,9 +120,10 @@ lose_holders() {
     ok locate photos/large
     printed 'group .* 2\+1 .* 3 \(down\)'
     refused 8 'readable again' "$catena" admin damaged
-    printed '^LOST .* fragments +photos/large +version'
+    printed '^UNREADABLE .* fragments +photos/large +version .* waits for node [23]$'
     "$catena" admin damaged --json >"$work/stdout" 2>/dev/null
-    jq -e '.complete and [.damaged[] | [.key, .lost, .coded]] == [["large", true, true]]' "$work/stdout" >/dev/null ||
+    jq -e '.complete and [.damaged[] | [.key, .lost, .coded, .state]] == [["large", true, true, "unreadable"]]' \
+        "$work/stdout" >/dev/null ||
         complain "not exactly the coded object is listed: $(<"$work/stdout")"
     reads small
 

@@ -507,6 +507,68 @@ START_TEST(a_lost_stripe_is_reported_across_restarts_and_heals_if_a_fault_passes
 }
 END_TEST
 
+START_TEST(a_stripe_that_lacks_a_holder_is_reported_as_waiting_until_it_is_rebuilt)
+{
+    const struct wire_fate_ask *ask = &group.last[WIRE_FATE_ASK].u.fate_ask;
+    group_begin(6);
+    group_stop(3);
+    group_stop(4);
+    group_push();
+    group_corrupt(4, 0);
+    group_wait(3);
+    ck_assert(ask->is_lost && (ask->awaited == 3 || ask->awaited == 4));
+    ck_assert_uint_eq(group.reports[1].lost, 0);
+    group_start(3);
+    group_push();
+    group_wait(3);
+    ck_assert_uint_eq(group_intact(1, 0), 6);
+    ck_assert_uint_eq(group.listed_stripes, 0);
+    group_end();
+}
+END_TEST
+
+/* As in a corrupt block of an SST file. */
+static void hide_key(unsigned stripe, uint8_t slot)
+{
+    const struct cn_fragment_name name = {group.stripes[stripe]->stub.stripe, slot};
+    const struct cn_fragment_key key = cn_fragment_key(CN_FRAGMENTS, &name, CN_SCOPE_STRIPE);
+    struct kv_memory *store = group.world->nodes[group.slots[slot].node].store;
+    ck_assert(kv_memory_damage(store, CN_FAMILY_CHUNKS, cn_fragment_key_slice(&key)));
+    kv_memory_cut(store, CN_FAMILY_CHUNKS, cn_fragment_key_slice(&key), ERR_CORRUPT);
+}
+
+static uint64_t index_failures(uint32_t node)
+{
+    return cn_core_fragment_index_failures(group.world->nodes[node].core);
+}
+
+START_TEST(a_fragment_whose_key_cannot_be_read_is_not_lost)
+{
+    group_begin(6);
+    hide_key(4, 2);
+    group_corrupt(4, 0);
+    group_corrupt(4, 1);
+    group_wait(5);
+    ck_assert_uint_gt(index_failures(3), 0);
+    ck_assert_uint_eq(index_failures(1) + index_failures(2) + index_failures(4), 0);
+    ck_assert_uint_eq(group.last[WIRE_FATE_ASK].u.fate_ask.awaited, 3);
+    for (uint32_t node = 1; node <= GROUP_WIDTH; node++)
+        ck_assert_uint_eq(group.reports[node].lost, 0);
+    group_end();
+}
+END_TEST
+
+START_TEST(a_holder_that_cannot_list_its_slot_for_a_rebuild_asks_for_its_repair)
+{
+    group_begin(6);
+    hide_key(4, 2);
+    group_assign(0, GROUP_SPARE);
+    group_wait(1);
+    ck_assert_uint_gt(index_failures(3), 0);
+    group_end();
+}
+END_TEST
+
 START_TEST(a_slot_of_a_group_that_the_map_lacks_is_kept_and_reported)
 {
     group_begin(6);
@@ -615,6 +677,9 @@ SUITE_MAIN("chain_fragment_store", an_acknowledged_fragment_survives_a_power_los
            a_comparison_is_repeated_until_every_running_sibling_has_answered,
            corruption_on_every_holder_is_repaired,
            a_lost_stripe_is_reported_across_restarts_and_heals_if_a_fault_passes,
+           a_stripe_that_lacks_a_holder_is_reported_as_waiting_until_it_is_rebuilt,
+           a_fragment_whose_key_cannot_be_read_is_not_lost,
+           a_holder_that_cannot_list_its_slot_for_a_rebuild_asks_for_its_repair,
            a_slot_of_a_group_that_the_map_lacks_is_kept_and_reported,
            a_restore_that_recorded_no_gap_retires_no_group,
            an_adopted_group_is_retired_unless_k_holders_were_never_found,

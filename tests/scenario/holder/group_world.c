@@ -60,6 +60,8 @@ static void answer_fate(uint32_t node, const struct wire_fate_ask *ask)
                    .stripe = ask->stripe,
                    .fate = is_known ? group.fates[attempt] : WIRE_FATE_DEAD}};
     group.losses_reported += ask->is_lost;
+    uint64_t bit = UINT64_C(1) << (ask->stripe.index % GROUP_STRIPES);
+    group.listed_stripes = ask->is_lost ? group.listed_stripes | bit : group.listed_stripes & ~bit;
     if (answer.u.fate.fate != GROUP_NO_ANSWER)
         group_send(node, &answer);
 }

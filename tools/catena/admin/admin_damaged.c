@@ -29,10 +29,21 @@ static bool has_id(const struct catena_damaged *item)
     return item->id.epoch != 0 || item->id.lsn != 0;
 }
 
-static void write_item(struct json *json, const struct catena_damaged *item,
-                       struct catena_damaged_snapshots snapshots)
+enum state { STATE_REPAIRING, STATE_UNREADABLE, STATE_LOST };
+
+static enum state state_of(const struct catena_damaged_list *list, size_t index)
 {
+    if (!list->items[index].is_lost)
+        return STATE_REPAIRING;
+    return list->awaited[index] != 0 ? STATE_UNREADABLE : STATE_LOST;
+}
+
+static void write_item(struct json *json, const struct catena_damaged_list *list, size_t index)
+{
+    static const char *const states[] = {"repairing", "unreadable", "lost"};
     static const char *const kinds[] = {"unnamed", "object", "upload", "records"};
+    const struct catena_damaged *item = &list->items[index];
+    const struct catena_damaged_snapshots snapshots = list->snapshots[index];
     char version[CATENA_VERSION_TEXT_SIZE];
     char id[CATENA_ID_TEXT_SIZE];
     json_object(json, NULL);
@@ -53,6 +64,9 @@ static void write_item(struct json *json, const struct catena_damaged *item,
     json_end(json);
     json_number(json, "pieces", item->pieces);
     json_bool(json, "lost", item->is_lost);
+    json_text(json, "state", states[state_of(list, index)]);
+    if (list->awaited[index] != 0)
+        json_number(json, "waits_for_node", list->awaited[index]);
     json_bool(json, "coded", item->is_coded);
     json_array(json, "snapshots");
     for (size_t i = 0; i < snapshots.count; i++)
@@ -102,7 +116,7 @@ static size_t list_waiting(const struct cli *cli, const struct catena_cluster *c
         chains += last == NULL || last->chain != copy->chain;
         last = copy;
         if (!cli->is_json)
-            (void)printf("WAITING    chain %-5" PRIu32 "  nodes %" PRIu32
+            (void)printf("WAITING     chain %-5" PRIu32 "  nodes %" PRIu32
                          "  any key of this chain: "
                          "the replica is damaged, and may lack acknowledged writes\n",
                          copy->chain, copy->node);
@@ -117,7 +131,7 @@ static void write_list(const struct catena_damaged_list *list, const struct cate
     json_begin(&json, stdout);
     json_array(&json, "damaged");
     for (size_t i = 0; i < list->count; i++)
-        write_item(&json, &list->items[i], list->snapshots[i]);
+        write_item(&json, list, i);
     json_end(&json);
     json_array(&json, "lost_keys");
     for (size_t i = 0; i < list->lost_key_count; i++) {
@@ -190,38 +204,43 @@ static void print_subject(const struct catena_damaged *item)
     }
 }
 
-static void print_state(const struct catena_damaged *item)
+static void print_state(const struct catena_damaged *item, enum state state)
 {
-    (void)printf("%-9s  chain %-5" PRIu32 "  %s", item->is_lost ? "LOST" : "repairing", item->chain,
+    static const char *const states[] = {"repairing", "UNREADABLE", "LOST"};
+    (void)printf("%-10s  chain %-5" PRIu32 "  %s", states[state], item->chain,
                  item->is_coded ? "fragments" : "nodes ");
     for (size_t i = 0; i < item->node_count && !item->is_coded; i++)
         (void)printf("%s%" PRIu32, i == 0 ? "" : ",", item->nodes[i]);
     (void)printf("  ");
 }
 
-/* One line for each name under which the value is read. */
-static void print_item(const struct catena_damaged *item, struct catena_damaged_snapshots snapshots)
+static void end_line(uint32_t awaited)
 {
+    if (awaited != 0)
+        (void)printf("  waits for node %" PRIu32, awaited);
+    (void)printf("\n");
+}
+
+/* One line for each name under which the value is read. */
+void admin_damaged_print(const struct catena_damaged_list *list, size_t index)
+{
+    const struct catena_damaged *item = &list->items[index];
+    const struct catena_damaged_snapshots snapshots = list->snapshots[index];
     char id[CATENA_ID_TEXT_SIZE];
     size_t bucket_length = strcspn(item->bucket, "@");
     if (item->bucket[bucket_length] == '\0' || snapshots.count == 0) {
-        print_state(item);
+        print_state(item, state_of(list, index));
         print_subject(item);
-        (void)printf("\n");
+        end_line(list->awaited[index]);
     }
     for (size_t i = 0; i < snapshots.count; i++) {
-        print_state(item);
+        print_state(item, state_of(list, index));
         (void)printf("%.*s@%s/", (int)bucket_length, item->bucket, snapshots.items[i].name);
         name_print(stdout, item->key, item->key_length);
         if (has_id(item))
             (void)printf("  id %s", catena_id_format(item->id, id));
-        (void)printf("\n");
+        end_line(list->awaited[index]);
     }
-}
-
-void admin_damaged_print(const struct catena_damaged_list *list, size_t index)
-{
-    print_item(&list->items[index], list->snapshots[index]);
 }
 
 /* A record that is gone has no version. */
@@ -233,7 +252,7 @@ bool admin_damaged_is_record(const struct catena_damaged *item)
 
 static void print_key(const struct catena_lost_key *key)
 {
-    (void)printf("lost key   chain %-5" PRIu32 "  %s/", key->chain, key->bucket);
+    (void)printf("lost key    chain %-5" PRIu32 "  %s/", key->chain, key->bucket);
     name_print(stdout, key->key, key->key_length);
     (void)printf("%s\n", key->may_be_deleted ? "  (may have been deleted earlier)" : "");
 }
@@ -264,17 +283,19 @@ static void report(const struct cli *cli, const struct catena_damaged_list *list
     size_t out_of_service = count_out_of_service(cluster);
     size_t lost = 0;
     size_t coded = 0;
+    uint32_t awaited = 0;
     const struct catena_damaged *records = NULL;
     char advice[200];
     if (cli->is_json)
         write_list(list, cluster, copies);
     for (size_t i = 0; i < list->count; i++) {
         lost += list->items[i].is_lost;
+        awaited = awaited != 0 ? awaited : list->awaited[i];
         coded += list->items[i].is_lost && list->items[i].is_coded;
         if (records == NULL && list->items[i].is_lost && admin_damaged_is_record(&list->items[i]))
             records = &list->items[i];
         if (!cli->is_json)
-            print_item(&list->items[i], list->snapshots[i]);
+            admin_damaged_print(list, i);
     }
     for (size_t i = 0; i < list->lost_key_count && !cli->is_json; i++)
         print_key(&list->lost_keys[i]);
@@ -300,17 +321,25 @@ static void report(const struct cli *cli, const struct catena_damaged_list *list
             "admin chain-restart-from CHAIN NODE (see \"A chain waits for a damaged replica\" in "
             "docs/guides/troubleshooting.md)",
             waiting, cluster->chain_count);
+    if (awaited != 0)
+        cli_fatal(
+            cli, CLI_CORRUPT,
+            "%zu unreadable: node %" PRIu32 " could not be asked for what they lack, so they may "
+            "be readable again when it answers. Delete nothing, and keep every disk. Start the "
+            "nodes that are down, or see the log of one that runs. Remove a node whose disk "
+            "is gone permanently (catena admin node-remove), and this command says what is lost",
+            lost, awaited);
     if (coded > 0 && coded == lost)
-        cli_fatal(cli, CLI_CORRUPT,
-                  "%zu lost: running nodes have too few of their fragments. They are "
-                  "readable again when enough nodes return with their disks (see catena "
-                  "status); if none can, store these objects again or delete them, and "
-                  "delete any snapshots that are listed",
-                  lost);
+        cli_fatal(
+            cli, CLI_CORRUPT,
+            "%zu lost: the cluster has too few of their fragments. If you still have disks of "
+            "removed nodes, add them to a server; if that does not help, store these objects "
+            "again or delete them, and delete any snapshots that are listed",
+            lost);
     if (lost > 0)
         cli_fatal(cli, CLI_CORRUPT,
-                  "%zu lost: no running node has an intact copy. Start any node that is "
-                  "down; if that does not help, %s",
+                  "%zu lost: no node has an intact copy. If you still have disks of removed nodes, "
+                  "add them to a server; if that does not help, %s",
                   lost, advice_for(records, cluster->features, advice, sizeof advice));
     if (list->count > 0 || !list->is_complete || out_of_service > 0 || view_has_dead_chain(cluster))
         cli_end(cli, CLI_DEGRADED);
