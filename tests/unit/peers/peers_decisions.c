@@ -323,6 +323,36 @@ static struct membership_facts begin_growth(struct growth *growth, uint64_t used
     return (struct membership_facts){.state = &state, .view = &growth->view};
 }
 
+START_TEST(a_disk_of_another_host_donates_only_if_that_host_has_let_it_go)
+{
+    struct growth growth;
+    struct membership_facts facts = begin_growth(&growth, 0);
+    struct catena_drain drain = {.node = 201};
+    struct catena_node *node = add_disk(&growth, 201, GB);
+    growth.view.drains = &drain;
+    growth.view.features = FEATURES_HOSTS;
+    growth.view.host_count = 2;
+    facts.self = (struct peer){.name = "c", .port = 7000};
+    state.number = 3;
+    node->address = "b:7003";
+    node->state = "down";
+    ck_assert(membership_may_donate(&facts, 202, 2) && !membership_may_donate(&facts, 201, 2));
+    growth.view.drain_count = 1;
+    ck_assert(membership_may_donate(&facts, 201, 2));
+    node->state = "alive"; /* so this disk is a copy */
+    ck_assert(!membership_may_donate(&facts, 201, 2));
+
+    growth.view.drain_count = 0;
+    node->state = "down";
+    node->address = "c:7003";
+    ck_assert(membership_may_donate(&facts, 201, 2) && !membership_may_donate(&facts, 201, 1));
+    state.number = 1; /* this is the former host, and that the new disk */
+    ck_assert(!membership_may_donate(&facts, 201, 2));
+    growth.view.host_count = 0; /* a follower has answered */
+    ck_assert(!membership_may_donate(&facts, 202, 2));
+}
+END_TEST
+
 START_TEST(replicas_grow_only_as_far_as_the_data_fits)
 {
     static const struct {
@@ -452,6 +482,7 @@ SUITE_MAIN("peers_decisions", only_a_cluster_with_a_master_here_suspends_a_singl
            a_lost_master_is_restored_only_on_request_and_beside_no_other,
            a_restore_waits_for_every_listed_disk, a_host_changes_its_name_only_on_evidence,
            replicas_grow_only_as_far_as_the_data_fits,
+           a_disk_of_another_host_donates_only_if_that_host_has_let_it_go,
            replicas_wait_for_space_but_readiness_does_not,
            a_master_that_lost_its_disk_is_removed_and_comes_back_under_a_new_id,
            two_hosts_shed_a_master_and_one_that_stays_takes_over,

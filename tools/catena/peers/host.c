@@ -102,7 +102,7 @@ bool host_certify(struct peers *peers, struct text *why)
     renew(peers, options->home, CERTIFICATE_GATEWAY, peers->state.number, &worst, &problem);
     if (peers->master_id != 0)
         renew(peers, options->home, CERTIFICATE_MASTER, peers->master_id, &worst, &problem);
-    for (size_t i = 0; i < options->disk_count; i++)
+    for (size_t i = 0; i < options->disk_count + options->donor_count; i++)
         renew(peers, options->disks[i].directory, CERTIFICATE_NODE, peers->node_ids[i], &worst,
               &problem);
     peers->certificates_due_us = clock_boot_us() + CERTIFICATE_CHECK_US;

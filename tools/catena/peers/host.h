@@ -14,6 +14,7 @@ enum host_topic {
     TOPIC_AUTHORITY,
     TOPIC_MASTER,
     TOPIC_NODES,
+    TOPIC_DONORS,
     TOPIC_SPACE,
     TOPIC_REPLICAS,
     TOPIC_NAME,
@@ -47,6 +48,7 @@ struct peers {
     uint64_t certificates_due_us;
     uint64_t growth_until_us; /* a new host is not ready while the cluster grows, until then */
     uint64_t removals_due_us;
+    uint64_t drains_due_us;
     uint64_t warnings[TOPIC_PEERS + PEER_LIST_MAX]; /* hashes of their texts */
     struct text warning;                            /* see struct peers_plan */
     bool is_second_cluster;                         /* stays true until the server stops */

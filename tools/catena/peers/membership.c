@@ -245,6 +245,19 @@ bool membership_is_replaced(const struct membership_facts *facts, const struct c
     return host == facts->state->number || is_former_number(facts, host);
 }
 
+/* A disk that was put into the wrong host must be left as it is, so that it can be moved back. */
+bool membership_may_donate(const struct membership_facts *facts, uint32_t id, size_t slot_count)
+{
+    const struct catena_node *node = view_node(facts->view, id);
+    if (!view_is_from_leader(facts->view) || node == NULL)
+        return view_is_from_leader(facts->view);
+    bool was_here = false;
+    for (size_t slot = 0; slot < slot_count; slot++)
+        was_here = was_here || is_own_address(facts, PEERS_PORT_NODES + slot, node->address);
+    return strcmp(node->state, "down") == 0 &&
+           (is_drained(facts->view, node) || (was_here && id / HOST_IDS < facts->state->number));
+}
+
 bool membership_first_chains(const struct membership_facts *facts, uint32_t *ret_chains,
                              uint32_t *ret_replicas, struct text *why)
 {

@@ -46,6 +46,8 @@ enum membership_change membership_master_change(const struct membership_facts *f
                                                 uint32_t *ret_id);
 /* True if this host ran that node of the view on a disk that it no longer has. */
 bool membership_is_replaced(const struct membership_facts *facts, const struct catena_node *node);
+/* R207: whether that node of another host may run on this one, which lists so many directories. */
+bool membership_may_donate(const struct membership_facts *facts, uint32_t id, size_t slot_count);
 /* For a cluster without chains: true if this host should create them now. Otherwise `why`
  * completes "waiting for ...". */
 bool membership_first_chains(const struct membership_facts *facts, uint32_t *ret_chains,

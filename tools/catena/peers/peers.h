@@ -34,6 +34,8 @@ enum peers_outcome peers_step(struct peers *peers, struct catena_client *client,
                               struct text *why);
 /* After `home` has changed in the options, or a master was moved into it. */
 void peers_change_home(struct peers *peers);
+/* Whether a directory with this node of another host may run here, as a donor (R207). */
+bool peers_may_donate(const struct peers *peers, const struct catena_cluster *view, uint32_t node);
 /* As far as this host last knew. */
 bool peers_has_one_master(const struct peers *peers);
 /* Appends a sentence for `catena status` about the certificate authority, if there is any. */

@@ -144,7 +144,7 @@ void host_plan_fill(struct peers *peers, struct peers_plan *ret_plan)
         keep(peers, host_certificate_path(options->home, CERTIFICATE_GATEWAY, path));
     if (peers->master_id != 0)
         fill_master(peers, ret_plan);
-    for (size_t i = 0; i < options->disk_count; i++) {
+    for (size_t i = 0; i < options->disk_count + options->donor_count; i++) {
         struct peers_process *node = &ret_plan->nodes[i];
         node->id = peers->node_ids[i];
         add_network(peers, node, PEERS_PORT_NODES + options->disks[i].slot,

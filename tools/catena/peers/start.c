@@ -210,7 +210,7 @@ static enum peers_outcome enter_cluster(struct peers *peers, bool has_listened,
 static void assign_ids(struct peers *peers, struct host_state *next)
 {
     const struct peers_options *options = peers->options;
-    for (size_t i = 0; i < options->disk_count; i++)
+    for (size_t i = 0; i < options->disk_count + options->donor_count; i++)
         peers->node_ids[i] = options->disks[i].node_id;
     for (size_t i = 0; i < options->disk_count; i++) {
         while (peers->node_ids[i] == 0) {

@@ -9,6 +9,7 @@
 #include "tools/catena/peers/peers.h"
 #include "tools/catena/peers/plan.h"
 #include "tools/catena/peers/replacement.h"
+#include "tools/shared/cluster_view.h"
 
 /* The library retries a refused removal until its timeout, which holds up the other steps. */
 enum { REMOVAL_RETRY_US = 10000000 };
@@ -246,6 +247,28 @@ static void remove_replaced_nodes(struct peers *peers, struct catena_client *cli
     host_warn(peers, TOPIC_NODES, "cluster_change_postponed", refusal);
 }
 
+/* R207. A drained node gets no data, and does not make its former host count as one. */
+static void drain_donors(struct peers *peers, struct catena_client *client,
+                         const struct catena_cluster *view)
+{
+    if (!view_is_from_leader(view) || clock_boot_us() < peers->drains_due_us)
+        return;
+    for (size_t i = 0; i < peers->options->donor_count; i++) {
+        const struct catena_node *node =
+            view_node(view, peers->node_ids[peers->options->disk_count + i]);
+        if (node != NULL && view_node_is_alive(node) && view_drain(view, node->node) == NULL &&
+            !succeeded(peers, TOPIC_DONORS, catena_admin_node_drain(client, node->node)))
+            peers->drains_due_us = clock_boot_us() + REMOVAL_RETRY_US;
+    }
+}
+
+bool peers_may_donate(const struct peers *peers, const struct catena_cluster *view, uint32_t node)
+{
+    const struct membership_facts facts = {
+        .state = &peers->state, .view = view, .self = host_self(peers)};
+    return membership_may_donate(&facts, node, peers->options->slot_count);
+}
+
 static void warn_about_space(struct peers *peers, const struct membership_facts *facts)
 {
     char text[320] = "";
@@ -322,6 +345,7 @@ static enum peers_outcome reconcile(struct peers *peers, struct catena_client *c
     warn_about_replicas(peers, view);
     change_masters(peers, client, &facts);
     remove_replaced_nodes(peers, client, &facts);
+    drain_donors(peers, client, view);
     grow_replicas(peers, client, &facts);
     /* Refused while a server is down. Every process refuses plaintext by its options anyway. */
     if (membership_wants_tls_only(&facts))

@@ -35,6 +35,8 @@ struct peers_options {
     /* The disks in service. They may change between two calls, and peers_plan then comes next. */
     struct peers_disk disks[PEERS_DISKS_MAX];
     size_t disk_count;
+    size_t donor_count;       /* further disks, with nodes of other hosts (R207) */
+    size_t slot_count;        /* all listed directories */
     bool lacks_disks;         /* others are listed and may return, so no node is removed */
     const char *disk_problem; /* if so, why the first of them is out of service */
     const char *home_problem; /* why the disk of the master is out of service; NULL: it is not */
@@ -63,7 +65,7 @@ struct peers_plan {
     bool is_restoring;      /* the master is restored or rebuilt */
     const char *lost_nodes; /* if so, "id,..." of the disks that this host no longer has */
     struct peers_process master;
-    struct peers_process nodes[PEERS_DISKS_MAX]; /* in the order of the disks */
+    struct peers_process nodes[PEERS_DISKS_MAX]; /* in the order of the disks, then the donors */
     uint32_t reloads;                            /* an increase sends SIGHUP to every process */
 };
 

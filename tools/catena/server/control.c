@@ -312,9 +312,11 @@ static bool advance(struct control *control, struct text *why)
         control->wants_gateway = false;
     if (!control->has_plan || !apply_plan(control))
         return false;
-    if (control->view != NULL)
+    if (control->view != NULL) {
+        disk_watch_invite(&control->disks, control->server, control->peers, control->view);
         disk_watch_report(&control->disks, control->server, control->peers, control->plan.host,
                           control->client, control->view);
+    }
     if (outcome != PEERS_OK)
         return false;
     text_clear(why);

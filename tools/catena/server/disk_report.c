@@ -22,10 +22,10 @@ static const char *gap(const struct text *text)
 void disk_report_alarms(const struct volumes *volumes, const char *host,
                         const struct words *failures, struct text *text)
 {
-    if (volumes->count < volumes->listed)
+    if (volumes->count < volumes->own)
         text_append(text, "%sHost %s runs without %zu of its %zu disks", gap(text), host,
-                    volumes->listed - volumes->count, volumes->listed);
-    for (size_t i = volumes->count; i < volumes->listed; i++)
+                    volumes->own - volumes->count, volumes->own);
+    for (size_t i = volumes->count; i < volumes->own; i++)
         text_append(text, "%s%s.", i == volumes->count ? ": " : " Also, ",
                     text_cstr(&volumes->items[i].problem));
     for (size_t i = 0; i < failures->count; i++)

@@ -30,9 +30,8 @@ static void describe_home(const struct volumes *volumes, struct peers_options *o
     const struct volume *absent = home_absent(volumes);
     options->home = volumes->items[volumes->home].directory;
     options->home_problem = absent == NULL ? NULL : text_cstr(&absent->problem);
-    options->disk_problem = volumes->count == volumes->listed
-                                ? NULL
-                                : text_cstr(&volumes->items[volumes->count].problem);
+    options->disk_problem =
+        volumes->count == volumes->own ? NULL : text_cstr(&volumes->items[volumes->count].problem);
     options->awaits_master = absent != NULL && absent->state == VOLUME_MISSING &&
                              clock_ms() < absent->out_since_ms + MISSING_HOME_WAIT_MS;
 }
@@ -42,13 +41,20 @@ void disk_watch_describe(struct server *server, struct peers_options *options)
     struct volumes *volumes = &server->volumes;
     describe_home(volumes, options);
     options->disk_count = volumes->count;
-    options->lacks_disks = volumes->count < volumes->listed;
+    options->lacks_disks = volumes->count < volumes->own;
+    options->donor_count = volumes->listed - volumes->own;
+    options->slot_count = volumes->listed;
     options->note_replacement = note_replacement;
     options->context = volumes;
     for (size_t i = 0; i < volumes->count; i++)
         options->disks[i] = (struct peers_disk){.directory = volumes->items[i].directory,
                                                 .node_id = volumes->items[i].record.node,
                                                 .slot = volumes->items[i].slot};
+    for (size_t i = 0; i < options->donor_count; i++) {
+        const struct volume *donor = &volumes->items[volumes->own + i];
+        options->disks[volumes->count + i] = (struct peers_disk){
+            .directory = donor->directory, .node_id = donor->foreign_node, .slot = donor->slot};
+    }
 }
 
 static bool is_failing(const struct child *child)
@@ -74,7 +80,7 @@ static void stop_withdrawn(struct server *server, bool has_home_changed)
 {
     const struct volumes *volumes = &server->volumes;
     server_lock(server);
-    for (size_t i = volumes->count; i < volumes->listed; i++) {
+    for (size_t i = volumes->count; i < volumes->own; i++) {
         struct child *node = &server->children[SERVER_NODES + volumes->items[i].slot];
         node->is_wanted = false;
         node->has_lost_disk = true;
@@ -114,6 +120,21 @@ enum volumes_change disk_watch_check(struct disk_watch *watch, struct server *se
     if (has_moved || home_changes != volumes->home_changes)
         peers_change_home(peers);
     return change;
+}
+
+void disk_watch_invite(struct disk_watch *watch, struct server *server, const struct peers *peers,
+                       const struct catena_cluster *view)
+{
+    struct volumes *volumes = &server->volumes;
+    for (size_t i = volumes->count; i < volumes->own; i++) {
+        struct volume *volume = &volumes->items[i];
+        uint32_t node = volume->foreign_node;
+        if (node != 0 && !peers_may_donate(peers, view, node))
+            node = 0;
+        if (node != 0 && node != volume->invited_node)
+            watch->probe_due_ms = 0;
+        volume->invited_node = node;
+    }
 }
 
 /* ---- the report ---- */

@@ -19,6 +19,9 @@ void disk_watch_describe(struct server *server, struct peers_options *options);
 enum volumes_change disk_watch_check(struct disk_watch *watch, struct server *server,
                                      struct peers *peers, struct peers_options *options,
                                      struct text *error);
+/* Lets the next check admit the directories of other hosts that may be donors here (R207). */
+void disk_watch_invite(struct disk_watch *watch, struct server *server, const struct peers *peers,
+                       const struct catena_cluster *view);
 /* Sends the report if it has changed or is due. */
 void disk_watch_report(struct disk_watch *watch, struct server *server, struct peers *peers,
                        const char *host, struct catena_client *client,

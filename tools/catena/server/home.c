@@ -61,7 +61,7 @@ const struct volume *home_absent(const struct volumes *volumes)
     const struct volume *unknown = NULL;
     if (volumes->home_node == 0 || find_node(volumes, volumes->home_node) < volumes->count)
         return NULL;
-    for (size_t i = volumes->count; i < volumes->listed; i++) {
+    for (size_t i = volumes->count; i < volumes->own; i++) {
         const struct volume *volume = &volumes->items[i];
         struct inventory_entry entry;
         (void)inventory_find(&volumes->inventory, volume->directory, &entry);
@@ -157,7 +157,7 @@ bool home_is_in_doubt(const struct volumes *volumes)
     for (size_t i = 0; i < volumes->listed; i++)
         if (i != volumes->home && volumes->items[i].record.node != 0)
             return false;
-    return volumes->listed >= MOVE_DISKS_MIN && volumes->count < volumes->listed &&
+    return volumes->own >= MOVE_DISKS_MIN && volumes->count < volumes->own &&
            volume_has_master(&volumes->items[volumes->home]);
 }
 
@@ -191,7 +191,7 @@ enum volumes_change home_move(struct volumes *volumes, struct text *error)
     for (size_t i = 0; i < volumes->count && target->record.node == 0; i++)
         target = &volumes->items[i];
     if (former == NULL || former->record.node != volumes->home_node || !volume_has_master(former) ||
-        volumes->listed < MOVE_DISKS_MIN || volumes->count + 1 < volumes->listed ||
+        volumes->own < MOVE_DISKS_MIN || volumes->count + 1 < volumes->own ||
         !copy_master(former, target))
         return VOLUMES_SAME;
     if (!set_outdated_aside(target, error))

@@ -60,13 +60,12 @@ static void add_metrics_port(const struct server_settings *settings, struct chil
 
 /* A master or a node. */
 static void plan_daemon(const struct server *server, const struct peers_plan *plan,
-                        struct child *child, size_t volume)
+                        struct child *child, const struct peers_process *process,
+                        const struct volume *disk)
 {
     char cluster[UUID_TEXT_SIZE];
     char name[sizeof child->name] = "";
     bool is_node = child->role == LOCAL_NODE;
-    const struct peers_process *process = is_node ? &plan->nodes[volume] : &plan->master;
-    const struct volume *disk = &server->volumes.items[volume];
     const char *role = local_role_name(child->role);
     child->is_wanted = process->id != 0;
     child->restarts_wanted = process->restarts + (is_node ? 0 : server->volumes.home_changes);
@@ -123,10 +122,15 @@ static void plan_gateway(const struct server *server, const struct peers_plan *p
 
 void launch_plan(struct server *server, const struct peers_plan *plan, bool with_gateway)
 {
-    plan_daemon(server, plan, &server->children[SERVER_MASTER], server->volumes.home);
-    for (size_t i = 0; i < server->volumes.count; i++)
-        plan_daemon(server, plan, &server->children[SERVER_NODES + server->volumes.items[i].slot],
-                    i);
+    const struct volumes *volumes = &server->volumes;
+    const struct peers_process *node = plan->nodes;
+    plan_daemon(server, plan, &server->children[SERVER_MASTER], &plan->master,
+                &volumes->items[volumes->home]);
+    for (size_t i = 0; i < volumes->listed; i++) {
+        const struct volume *disk = &volumes->items[i];
+        if (i < volumes->count || i >= volumes->own)
+            plan_daemon(server, plan, &server->children[SERVER_NODES + disk->slot], node++, disk);
+    }
     struct child *gateway = &server->children[SERVER_GATEWAY];
     gateway->is_wanted = with_gateway && server->settings.values[SERVER_S3_LISTEN] != NULL;
     if (gateway->is_wanted)

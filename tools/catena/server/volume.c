@@ -275,7 +275,8 @@ static enum volume_state make_directory(const char *directory, struct text *why)
 static bool refuse_write(const char *directory, const char *reason, struct text *why)
 {
     return fail_because(why,
-                        "cannot write to %s: %s; repair or replace its disk, or start without it",
+                        "cannot write to %s: %s; repair its disk, or start without it; if you "
+                        "replace the disk, keep the old one",
                         directory, reason);
 }
 

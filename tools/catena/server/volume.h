@@ -24,6 +24,7 @@ enum volume_state {
     VOLUME_MISSING, /* its disk is not mounted */
     VOLUME_FAILED,  /* it is read-only or damaged, or has the disk of another host */
     VOLUME_REFUSED, /* it is the operator's mistake, so the server does not start with it */
+    VOLUME_DONOR, /* it has a node of another host, which runs here only to supply repairs (R207) */
 };
 
 struct volume {
@@ -47,6 +48,10 @@ struct volume {
     /* Out of service. */
     struct text problem; /* names the directory, and says what to do */
     uint64_t out_since_ms;
+
+    /* Of another host. Its record counts as zero. */
+    uint32_t foreign_node; /* 0: it is not */
+    uint32_t invited_node; /* it becomes a donor if it has this node */
 };
 
 /* Resolves the paths again, and reads the record and the sequence. Writes nothing. */

@@ -14,10 +14,11 @@ struct volumes_options {
 
 struct volumes {
     struct volumes_options options;
-    /* Those in service come first, and both parts are ordered by slot. Never write to the others:
-     * the path may be a bare mount point. */
+    /* Those in service come first and donors last, and each part is ordered by slot. Never write to
+     * those in between: the path may be a bare mount point. */
     struct volume items[PEERS_DISKS_MAX];
     size_t count;  /* in service; at least 1 */
+    size_t own;    /* all but the donors */
     size_t listed; /* all */
     struct inventory inventory;
     bool is_inventory_stored;

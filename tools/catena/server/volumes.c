@@ -7,7 +7,7 @@
 #include "base/daemon/small_file.h"
 #include "base/system/clock.h"
 #include "tools/catena/common/progress.h"
-#include "tools/catena/peers/host_state.h"
+#include "tools/catena/peers/host_files.h"
 #include "tools/catena/server/backing.h"
 #include "tools/catena/server/home.h"
 #include "tools/catena/server/mounts.h"
@@ -114,38 +114,71 @@ static size_t weigh_claim(const struct volumes *volumes, const struct volume *vo
     return weight;
 }
 
+/* A host that lost all its disks has the same failure domain as before, and a higher number. */
+static bool is_successor(const struct volume *volume, const struct volume *former)
+{
+    struct host_state states[2];
+    return host_of(volume) > host_of(former) && host_state_peek(volume->directory, &states[0]) &&
+           host_state_peek(former->directory, &states[1]) &&
+           strcmp(states[0].domain, states[1].domain) == 0;
+}
+
 /* *ret_host is 0 if all directories are new. */
 static bool find_host(const struct volumes *volumes, uint32_t *ret_host, struct text *error)
 {
     const struct volume *best = NULL;
     const struct volume *rival = NULL;
+    size_t weights[PEERS_DISKS_MAX];
     size_t most = 0;
     for (size_t i = 0; i < volumes->listed; i++) {
         const struct volume *volume = &volumes->items[i];
         size_t weight = volume->record.node == 0 ? 0 : weigh_claim(volumes, volume);
-        if (weight > most) {
+        weights[i] = weight;
+        if (weight > most || (weight == most && best != NULL && host_of(volume) > host_of(best))) {
             best = volume;
-            rival = NULL;
             most = weight;
-        } else if (weight == most && best != NULL && host_of(volume) != host_of(best)) {
-            rival = volume;
         }
     }
+    for (size_t i = 0; i < volumes->listed && best != NULL; i++)
+        if (weights[i] == most && host_of(&volumes->items[i]) != host_of(best) &&
+            !is_successor(best, &volumes->items[i]))
+            rival = &volumes->items[i];
     *ret_host = best == NULL ? 0 : host_of(best);
     return rival == NULL || fail_because(error,
                                          "%s and %s belong to different hosts of the cluster: "
-                                         "leave out the one that is not this host's",
+                                         "start once without the one that is not this host's, and "
+                                         "then add it at another path",
                                          best->directory, rival->directory);
 }
 
 /* ---- admission ---- */
 
 /* Nothing in it counts for this host. */
-static void disown(struct volume *volume, enum volume_state state, const struct text *why)
+static void disown(struct volume *volume)
 {
-    volume_withdraw(volume, state, text_cstr(why));
     volume->record = (struct volume_record){0};
     volume->sequence = 0;
+}
+
+/* R207. Its master and its files about the host stay as they are. */
+static void admit_foreign(const struct volumes *volumes, struct volume *volume)
+{
+    struct text why = {0};
+    volume->foreign_node = volume->record.node;
+    if (volume->foreign_node == volume->invited_node) {
+        volume_admit(volume, &volumes->inventory);
+    } else {
+        text_append(&why,
+                    "%s holds node %u of another host: move the disk back, or remove or drain that "
+                    "node, which then runs here as a donor. Keep the disk's contents, which may be "
+                    "the only intact copy of some data",
+                    volume->directory, volume->foreign_node);
+        volume_withdraw(volume, VOLUME_FAILED, text_cstr(&why));
+    }
+    if (volume->state == VOLUME_IN_SERVICE)
+        volume->state = VOLUME_DONOR;
+    disown(volume);
+    text_release(&why);
 }
 
 /* After volume_read. `others` is the number of items to compare it with. */
@@ -155,14 +188,12 @@ static void admit(struct volumes *volumes, struct volume *volume, uint32_t host,
     bool is_valid = true;
     for (size_t i = 0; i < others && is_valid; i++)
         is_valid = &volumes->items[i] == volume || check_records(&volumes->items[i], volume, &why);
+    volume->foreign_node = 0;
     if (!is_valid) {
-        disown(volume, VOLUME_REFUSED, &why);
+        volume_withdraw(volume, VOLUME_REFUSED, text_cstr(&why));
+        disown(volume);
     } else if (volume->record.node != 0 && host_of(volume) != host) {
-        text_append(&why,
-                    "%s holds node %u of another host: move the disk back, or erase it once catena "
-                    "status shows no chain under-replicated",
-                    volume->directory, volume->record.node);
-        disown(volume, VOLUME_FAILED, &why);
+        admit_foreign(volumes, volume);
     } else {
         volume_admit(volume, &volumes->inventory);
     }
@@ -212,22 +243,28 @@ static void log_problem(const struct volume *volume)
               quoted(volume->directory, directory), quoted(text_cstr(&volume->problem), problem));
 }
 
+static int rank_of(const struct volume *volume)
+{
+    return (volume->state != VOLUME_IN_SERVICE) + (volume->state == VOLUME_DONOR);
+}
+
 static int compare_volumes(const void *left, const void *right)
 {
     const struct volume *a = left;
     const struct volume *b = right;
-    if ((a->state == VOLUME_IN_SERVICE) != (b->state == VOLUME_IN_SERVICE))
-        return a->state == VOLUME_IN_SERVICE ? -1 : 1;
+    if (rank_of(a) != rank_of(b))
+        return rank_of(a) - rank_of(b);
     return (a->slot > b->slot) - (a->slot < b->slot);
 }
 
 static void arrange(struct volumes *volumes)
 {
     qsort(volumes->items, volumes->listed, sizeof volumes->items[0], compare_volumes);
-    volumes->count = 0;
-    while (volumes->count < volumes->listed &&
-           volumes->items[volumes->count].state == VOLUME_IN_SERVICE)
-        volumes->count++;
+    volumes->count = volumes->own = 0;
+    for (size_t i = 0; i < volumes->listed; i++) {
+        volumes->count += volumes->items[i].state == VOLUME_IN_SERVICE;
+        volumes->own += volumes->items[i].state != VOLUME_DONOR;
+    }
     volumes->is_inventory_stored = false;
 }
 
@@ -317,10 +354,13 @@ static bool readmit(struct volumes *volumes, struct volume *volume, uint32_t hos
     note_change(volumes, volume);
     if (volume->state == VOLUME_IN_SERVICE)
         log_info("directory_in_service", "directory=%s", quoted(volume->directory, text));
+    else if (volume->state == VOLUME_DONOR)
+        log_info("directory_donates", "directory=%s node=%u", quoted(volume->directory, text),
+                 volume->foreign_node);
     else if (strcmp(text_cstr(&before), text_cstr(&volume->problem)) != 0)
         log_problem(volume);
     text_release(&before);
-    return volume->state == VOLUME_IN_SERVICE;
+    return volume->state == VOLUME_IN_SERVICE || volume->state == VOLUME_DONOR;
 }
 
 /* It keeps its node, which stops by itself and starts empty (R131). The next plan stores the host's
@@ -370,7 +410,7 @@ enum volumes_change volumes_check(struct volumes *volumes, uint64_t suspects, bo
     uint32_t host = 0;
     for (size_t i = 0; i < volumes->count && host == 0; i++)
         host = host_of(&volumes->items[i]);
-    for (size_t i = volumes->count; i < volumes->listed && readmits; i++)
+    for (size_t i = volumes->count; i < volumes->own && readmits; i++)
         has_changed = readmit(volumes, &volumes->items[i], host) || has_changed;
     for (size_t i = 0; i < volumes->count; i++) {
         struct volume *volume = &volumes->items[i];
@@ -494,5 +534,5 @@ void volumes_close(struct volumes *volumes)
     for (size_t i = 0; i < volumes->listed; i++)
         volume_release(&volumes->items[i]);
     inventory_release(&volumes->inventory);
-    volumes->count = volumes->listed = 0;
+    volumes->count = volumes->own = volumes->listed = 0;
 }
