@@ -2,6 +2,7 @@
 
 #include "base/planted.h"
 #include "chainnode/core/fragment/send.h"
+#include "chainnode/core/integrity/donor.h"
 #include "chainnode/core/replica/group_map.h"
 #include "chainnode/core/state/effects.h"
 
@@ -126,7 +127,7 @@ static void was_read(struct cn_core *core, const struct cn_work *work)
     if (work->err == ERR_OK)
         answer.u.fragment.stub = wire_stub_encode(&work->stub, stub);
     else if ((work->err == ERR_CORRUPT || work->err == ERR_IO) &&
-             !cn_recv_fragment_corrupt(core, &name))
+             (!cn_recv_fragment_corrupt(core, &name) || cn_own_disk_is_unasked(core)))
         answer.u.fragment.err = ERR_NOT_READY;
     cn_send_any(core, work->node, &answer);
     (void)map_remove(&cn_holder(core)->reads, key_of_read(work->node, work->token, work->slot));

@@ -558,6 +558,21 @@ START_TEST(a_fragment_whose_key_cannot_be_read_is_not_lost)
 }
 END_TEST
 
+START_TEST(a_remembered_failure_does_not_make_a_stripe_lost)
+{
+    group_begin(6);
+    world_has_unconfirmed_failures = true;
+    for (uint8_t slot = 0; slot < 3; slot++)
+        group_corrupt(4, slot);
+    group_wait(5);
+    ck_assert(group.listed_stripes != 0 && group.reports[1].lost == 0);
+    world_has_unconfirmed_failures = false;
+    group_wait(10);
+    ck_assert_uint_eq(group.reports[1].lost, 1);
+    group_end();
+}
+END_TEST
+
 START_TEST(a_holder_that_cannot_list_its_slot_for_a_rebuild_asks_for_its_repair)
 {
     group_begin(6);
@@ -679,6 +694,7 @@ SUITE_MAIN("chain_fragment_store", an_acknowledged_fragment_survives_a_power_los
            a_lost_stripe_is_reported_across_restarts_and_heals_if_a_fault_passes,
            a_stripe_that_lacks_a_holder_is_reported_as_waiting_until_it_is_rebuilt,
            a_fragment_whose_key_cannot_be_read_is_not_lost,
+           a_remembered_failure_does_not_make_a_stripe_lost,
            a_holder_that_cannot_list_its_slot_for_a_rebuild_asks_for_its_repair,
            a_slot_of_a_group_that_the_map_lacks_is_kept_and_reported,
            a_restore_that_recorded_no_gap_retires_no_group,
