@@ -10,7 +10,7 @@
  *      node that can begin now;
  *   3. the fewest failure domains in common with the chain;
  *   4. the fewest bytes to copy: the better copy, then the newer one;
- *   5. the fewest chains for its weight, which is where rebalancing would move the chain.
+ *   5. the fewest replicas for its weight, which is where rebalancing would move the chain.
  * Among equals a ready node wins, and then the first in the table. If the best node is busy, the
  * chain waits for it. Every wait ends at the node's `until_us`.
  *
@@ -55,7 +55,7 @@ struct join_node {
     struct origin position; /* of an intact copy; otherwise none */
     enum join_space space;
     uint32_t shared; /* grows with the failure domains that it shares with the members */
-    uint32_t load;   /* the chains that it is a member or the joiner of */
+    uint32_t load;   /* the replicas that it has or is getting, including stale ones */
     uint32_t weight; /* above 0 */
 };
 

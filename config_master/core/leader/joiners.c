@@ -191,7 +191,8 @@ static struct join_node entry_of(const struct cm_core *core, const struct plan_r
         .copy = find_copy(core, row, node, absence.has_served),
         .position = cm_rescue_position(core, node, row->chain),
         .space = find_space(core, row, node->id),
-        .load = live == NULL ? 0 : live->load,
+        /* A node that has restarted is in no chain yet, but will take its stale replicas back. */
+        .load = live == NULL ? 0 : live->load + live->old_copies,
     };
     if (node->id == row->joiner.node) {
         entry.state = JOIN_READY;

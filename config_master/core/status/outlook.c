@@ -315,6 +315,14 @@ static void print_nodes(const struct cm_wait *wait, struct text *text)
                     wait->nodes[i]);
 }
 
+static void explain_full(const struct cm_live *live, struct wire_message *message,
+                         struct wire_trouble *trouble)
+{
+    trouble->next =
+        cm_message_format(message, "the resync to node %u needs disk space", live->node);
+    trouble->advice = cm_message_format(message, "free space on the disk of node %u", live->node);
+}
+
 /* D35: who is away, until when the chain waits for it, and who gets the copy then. */
 static void explain_wait(struct cm_core *core, const struct plan_row *row,
                          const struct cm_wait *wait, struct wire_message *message,
@@ -329,7 +337,10 @@ static void explain_wait(struct cm_core *core, const struct plan_row *row,
     trouble->why =
         cm_message_format(message, "it has %u of %u copies: %s %s %s", row->members_count,
                           row->replicas, who, are, wait->is_anybody_back ? "back" : "away");
-    if (wait->is_anybody_back) {
+    const struct cm_live *first = cm_live(core, wait->nodes[0]);
+    if (first != NULL && first->was_alive && first->is_full) {
+        explain_full(first, message, trouble);
+    } else if (wait->is_anybody_back) {
         trouble->next = cm_message_format(message, "the resync to %s is queued", who);
     } else if (next == 0) {
         trouble->next =
@@ -371,10 +382,7 @@ static void explain_resync(const struct cm_core *core, uint32_t chain, const str
             source);
         trouble->advice = cm_message_format(message, "see the log of node %u", source);
     } else if (joiner->is_full) {
-        trouble->next =
-            cm_message_format(message, "the resync to node %u needs disk space", joiner->node);
-        trouble->advice =
-            cm_message_format(message, "free space on the disk of node %u", joiner->node);
+        explain_full(joiner, message, trouble);
     } else if (rate != 0) {
         trouble->next = cm_message_format(
             message, "a resync to node %u is in progress (repair-rate %llu MiB/s)", joiner->node,

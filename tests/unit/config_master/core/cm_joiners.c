@@ -31,6 +31,7 @@ static void report_resyncs(const struct world_node *node, struct wire_heartbeat 
     for (uint32_t i = 0; i < beat->chains_count; i++) {
         uint32_t chain = beat->chains[i].chain;
         reports[i] = beat->chains[i];
+        beat->old_copies += !node->in_chain[chain];
         if (!node->is_tail[chain] || joiner_of(chain) == 0)
             continue;
         reports[i].flags |= reports[i].epoch == synced_epochs[chain] ? WIRE_REPORT_SYNCED : 0;
@@ -171,6 +172,25 @@ START_TEST(a_replaced_disk_gets_its_chains_and_its_neighbour_gets_none)
 }
 END_TEST
 
+/* The neighbour is in no chain at first, but is about to take its own back. */
+START_TEST(a_neighbour_that_restarts_with_the_replaced_disk_gets_only_its_own_chains)
+{
+    enum { CHAINS = 16 };
+    bool was_member[CHAINS];
+    start("aabbcc", CHAINS);
+    for (uint32_t chain = 0; chain < CHAINS; chain++)
+        was_member[chain] = cm_row_has_node(world_row(&world, chain), 5);
+    world_kill(&world, 5);
+    world_obituary(&world, 5);
+    replace_disk(6);
+    world_restart(&world, 5);
+    world_run(&world, 2 * SECOND_US);
+    for (uint32_t chain = 0; chain < CHAINS; chain++)
+        ck_assert(joiner_of(chain) != 5 || was_member[chain]);
+    world_release(&world);
+}
+END_TEST
+
 START_TEST(a_chain_that_refuses_writes_gets_the_next_free_resync)
 {
     start("abc", 8);
@@ -209,9 +229,25 @@ START_TEST(a_joiner_that_is_cancelled_each_time_is_tried_less_and_less_often)
 }
 END_TEST
 
+START_TEST(status_says_that_a_node_which_is_back_needs_space)
+{
+    start("abc", 1);
+    world_kill(&world, 3);
+    world_node(&world, 3)->is_blocked[0] = world_node(&world, 3)->has_no_space = true;
+    world_restart(&world, 3);
+    world_run(&world, 3 * SECOND_US);
+    admin(WIRE_ADMIN_STATUS, 0, 0, "");
+    ck_assert(slice_equal(world.last_reply.u.admin_reply.troubles[0].advice,
+                          slice_of_text("free space on the disk of node 3")));
+    world_release(&world);
+}
+END_TEST
+
 SUITE_MAIN("cm_joiners", a_corrupt_survivor_returns_before_the_empty_disk,
            a_survivor_whose_resync_was_interrupted_returns_before_the_empty_disk,
            a_survivor_whose_disk_stalls_returns_before_the_empty_disk_each_time,
            a_replaced_disk_gets_its_chains_and_its_neighbour_gets_none,
+           a_neighbour_that_restarts_with_the_replaced_disk_gets_only_its_own_chains,
            a_chain_that_refuses_writes_gets_the_next_free_resync,
-           a_joiner_that_is_cancelled_each_time_is_tried_less_and_less_often)
+           a_joiner_that_is_cancelled_each_time_is_tried_less_and_less_often,
+           status_says_that_a_node_which_is_back_needs_space)
