@@ -9,7 +9,7 @@ add_library(catena_node_io STATIC corrupt_restart.c corruption.c damage_text.c e
                                   core_log.c preserved/folders.c verifier/preserved.c)
 target_link_libraries(catena_node_io PUBLIC catena_node_parts catena_cn_core catena_transport)
 
-add_executable(catena-node ../main.c all_reads.c)
+add_executable(catena-node ../main.c ../all_reads.c)
 target_link_libraries(catena-node PRIVATE catena_node_io ${CMAKE_DL_LIBS})
 install(TARGETS catena-node COMPONENT server)
 if(CATENA_PLANTED)
