@@ -31,6 +31,8 @@ endforeach()
 foreach(case values records lost compaction full advice scrub_full late_donor)
   integration_script(corruption_${case} corruption.sh 300 long ${bin} ${case})
 endforeach()
+integration_script(second_fault second_fault.sh 300 ${bin} values)
+integration_script(second_fault_table second_fault.sh 400 long ${bin} table)
 integration_script(recovery_alone recovery.sh 300 ${bin} alone)
 integration_script(recovery_three recovery.sh 300 long ${bin} three)
 

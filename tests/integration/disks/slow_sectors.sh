@@ -14,7 +14,7 @@ bad=$work/sectors
 
 # reads_max is for one sector. The rebuild of a store reads it in a new process, as a whole file and by blocks.
 case $kind in
-chunks) objects=16 bytes=2000000 into=300000 suffix=seg victims=(1 2) reads_max=3 ;;
+chunks) objects=16 bytes=2000000 into=100000 suffix=seg victims=(1 2) reads_max=3 ;;
 values) objects=16 bytes=20000 into=8000 suffix=seg victims=(1 2) reads_max=3 ;;
 table) objects=200 bytes=12000 into=6000 suffix=sst victims=(1) reads_max=10 ;;
 *) die "unknown kind $kind" ;;
@@ -23,7 +23,7 @@ esac
 start_bad() { CATENA_SLOW_SECTORS=$bad LD_PRELOAD=$library start_node "$1" --cache 1MiB; }
 spoil() { # NODE OBJECT
     local file offset
-    grep -robUaF --include="*.$suffix" -- "object-$2-" "$work/node-$1/store" >"$work/hits" ||
+    LC_ALL=C grep -robUaF --include="*.$suffix" -- "object-$2-" "$work/node-$1/store" >"$work/hits" ||
         die "no $suffix file of node $1 has object $2"
     while IFS=: read -r file offset _; do
         echo "$(stat -c %i "$file") $((offset + into)) $ms"
