@@ -146,7 +146,7 @@ enum err cn_decide_append(struct cn_core *core, const struct cn_chain *chain,
     if (meta_is_sealed(newest->meta) || meta_is_sealed(record.meta))
         return ERR_UNSUPPORTED;
     if (!take_apart(core, newest, &value)) {
-        cn_disk_failed(core, ERR_CORRUPT);
+        admission->has_corrupt_value = true;
         return ERR_CORRUPT;
     }
     if (id128_is_none(record.upload)) {

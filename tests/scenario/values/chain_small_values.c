@@ -347,6 +347,19 @@ START_TEST(a_replica_that_awaits_a_value_takes_writes_and_replaces_nobody)
 }
 END_TEST
 
+/* Simulator seed 600083 with --second-faults. */
+START_TEST(an_append_to_a_corrupt_value_waits_for_its_repair)
+{
+    struct wire_put append = {.step = WIRE_PUT_APPEND};
+    lose_value(1, "a");
+    assert_refused(world, send_put("a", slice_of_text("x"), append), ERR_NOT_READY);
+    world_advance(world, 300000);
+    expect(send_put("a", slice_of_text("x"), append), ERR_OK);
+    settle();
+    assert_repaired_in_place();
+}
+END_TEST
+
 START_TEST(a_value_that_is_replaced_after_the_scan_is_not_called_lost)
 {
     world->filter = loses_fetches;
@@ -468,6 +481,7 @@ int main(void)
         a_placeholder_does_not_replace_the_value_of_the_joining_replica,
         corrupt_values_on_the_head_and_the_tail_cost_no_replica,
         a_replica_that_awaits_a_value_takes_writes_and_replaces_nobody,
+        an_append_to_a_corrupt_value_waits_for_its_repair,
         a_value_that_is_replaced_after_the_scan_is_not_called_lost,
         a_donor_that_lags_behind_is_asked_again,
         a_resync_goes_on_when_its_source_has_repaired_a_value,
