@@ -8,7 +8,7 @@
 #include "chainnode/core/state/effects.h"
 #include "chainnode/core/state/state.h"
 
-#define AGAIN_FIRST_US 60000000ull
+#define AGAIN_FIRST_US 10000000ull
 #define AGAIN_LAST_US 3600000000ull
 
 void cn_rotten_again(const struct cn_core *core, struct cn_chain *chain)
