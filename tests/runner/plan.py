@@ -187,6 +187,10 @@ PARTS = {
     "disks-1": disk_sweep(29, "on all three hosts, before a start", "all_start", "all"),
     "disks-2": disk_sweep(33, "on all three hosts, while they run", "all_running", "all"),
     "disks-3": disk_sweep(32, "on the only host; samples on btrfs and XFS", "only_start|only_running|btrfs|xfs", "only|btrfs|xfs"),
+    "disks-4": disk_sweep(40, "on the survivors, while a replica is rebuilt", "rebuild_[12]", "rebuild"),
+    "disks-5": disk_sweep(40, "on the survivors, while a host is down", "down_[12]", "down"),
+    "disks-6": disk_sweep(50, "with 4+2, while a disk is rebuilt", "coded_rebuild_[12]", "coded_rebuild"),
+    "disks-7": disk_sweep(50, "with 4+2, while a host is down", "coded_down_[12]", "coded_down"),
     "s3": integration(27, "all S3 clients; the sweep of rules; the gateway under load and while nodes are killed", S3, [
         named("s3_sweep_sampled_[0-9]", few_wait),
         some(6, S3, "s3_(sweep_all|clients_all|memory|many_uploads|copy_5gb|atomic_long|terraform)|console|sts_iceberg"),

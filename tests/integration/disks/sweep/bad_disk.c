@@ -5,7 +5,8 @@
  *   bad_disk [--write-through] [--timing MB_PER_S SEEK_MS FLUSH_MS] MOUNT_POINT IMAGE...
  *
  * Setting the attribute user.bad of a file to a decimal offset makes that sector unreadable. As on
- * a real disk, it heals when it is written.
+ * a real disk, it heals when it is written. With user.delay_ms, a read takes that long to fail, and
+ * this process serves nothing else meanwhile.
  *
  * With --timing, the files together are one device, which serves one request at a time and has no
  * cache. A seek takes SEEK_MS, and up to 7 ms more with the distance; 0 is a device without a head.
@@ -17,6 +18,7 @@
 #include <fcntl.h>
 #include <fuse.h>
 #include <math.h>
+#include <poll.h>
 #include <sched.h>
 #include <stdbool.h>
 #include <stdio.h>
@@ -38,6 +40,7 @@ struct disk {
     size_t size;
     bool has_bad_sector;
     size_t bad_offset;
+    unsigned long delay_ms;
 };
 
 static struct disk disks[DISKS_MAX];
@@ -138,8 +141,10 @@ static int on_read(const char *path, char *out, size_t length, off_t at,
     device.read_bytes += length;
     transfer(disk, offset, length);
     if (disk->has_bad_sector && offset < disk->bad_offset + SECTOR_BYTES &&
-        offset + length > disk->bad_offset)
+        offset + length > disk->bad_offset) {
+        (void)poll(NULL, 0, (int)disk->delay_ms);
         return -EIO;
+    }
     if (disk->bytes == NULL)
         return pread(disk->fd, out, length, at) == (ssize_t)length ? (int)length : -EIO;
     memcpy(out, disk->bytes + offset, length);
@@ -194,9 +199,15 @@ static int on_setxattr(const char *path, const char *name, const char *value, si
     (void)flags;
     struct disk *disk = disk_of(path);
     char digits[24] = {0};
-    if (disk == NULL || strcmp(name, "user.bad") != 0 || length >= sizeof digits)
+    if (disk == NULL || length >= sizeof digits)
         return -EINVAL;
     memcpy(digits, value, length);
+    if (strcmp(name, "user.delay_ms") == 0) {
+        disk->delay_ms = strtoul(digits, NULL, 10);
+        return 0;
+    }
+    if (strcmp(name, "user.bad") != 0)
+        return -EINVAL;
     disk->bad_offset = strtoull(digits, NULL, 10) / SECTOR_BYTES * SECTOR_BYTES;
     disk->has_bad_sector = true;
     return 0;

@@ -16,6 +16,7 @@ from system import Failure, insist, require
 
 ROOT_KEY, ROOT_SECRET = "admin", "a-long-root-secret"
 PLAIN, VERSIONED, SNAPSHOT = "plain", "versioned", "plain--then--snap"
+PULSE = "pulse"  # the bucket of the writes that are timed, and of the ballast
 KEY = re.compile(rb"key-\d{4}-[a-z]{5}")
 SIZES = {"small": 450, "inlog": 20_000, "chunk": 100_000, "large": (1 << 20) + 5000, "parts": 150_000}
 # For each round: how many new objects of each size, in the plain and in the versioned bucket.

@@ -7,14 +7,15 @@ import files
 from disks import SECTOR
 from system import Failure, require
 
-FAULTS = ("eio", "flip", "zeros", "truncate", "missing")
+FAULTS = ("eio", "flip", "zeros", "truncate", "missing", "slow")
+SECTOR_FAULTS = ("eio", "zeros", "slow")
 AGES = {"oldest": 0, "newest": -1}
 
 
 def places_for(fault, places):
     if fault == "missing":
         return {"whole": 0}
-    if fault in ("eio", "zeros"):  # one for each sector
+    if fault in SECTOR_FAULTS:  # one for each sector
         sectors = {offset // SECTOR: name for name, offset in reversed(places.items())}
         return {name: offset for name, offset in places.items() if name in sectors.values()}
     return places
@@ -37,9 +38,11 @@ class Damage:
         self.offset = files.places(path).get(place, len(data) // 2) if fault != "missing" else 0
         self.start = self.offset // SECTOR * SECTOR
         self.end = max(len(data), 1) if fault in ("truncate", "missing") else self.start + SECTOR
-        start = self.start if fault in ("eio", "zeros") or host.disk.file_system == "btrfs" else self.offset
+        start = self.start if fault in SECTOR_FAULTS or host.disk.file_system == "btrfs" else self.offset
         end = self.offset + 1 if fault == "flip" and host.disk.file_system != "btrfs" else self.end
         self.held = files.keys_held(path, data, start, end, content)
+        self.fragments = files.keys_of_fragments(kind, content) if len(host.disks) > 1 else set()
+        self.held |= self.fragments
         self.at_risk = self.held | files.keys_behind(path, data, start)
 
     def __str__(self):
@@ -48,7 +51,7 @@ class Damage:
     def overlaps(self, other):
         return self.kind == other.kind and self.start < other.end and other.start < self.end
 
-    def inflict(self):
+    def inflict(self, slow_seconds):
         disk = self.host.disk
         if self.fault == "missing":
             self.path.unlink()
@@ -56,8 +59,8 @@ class Damage:
             os.truncate(self.path, self.offset)
         elif (sector := disk.sector_of(self.path, self.offset)) is None:
             return
-        elif self.fault == "eio":
-            disk.make_unreadable(sector)
+        elif self.fault in ("eio", "slow"):
+            disk.make_unreadable(sector, slow_seconds if self.fault == "slow" else 0)
         elif self.fault == "zeros":
             disk.write(sector, bytes(SECTOR))
         else:
@@ -77,8 +80,8 @@ def elsewhere(cell, host, others, content):
         places = list(places_for(cell.fault, files.places(path)))
         for place in rng.sample(places, len(places)):
             damage = Damage(host, kind, path, cell.fault, place, content)
-            is_last = len(others) == 2
-            if not any(map(damage.overlaps, others)) and not (is_last and damage.held & others[0].held & others[1].held):
+            is_last = len(others) == cell.where.damaged - 1
+            if not any(map(damage.overlaps, others)) and not (is_last and damage.held.intersection(*(one.held for one in others))):
                 return damage
     raise Failure("harness: no damage leaves every piece intact")
 
@@ -87,7 +90,6 @@ def choose(cell, hosts, content):
     paths = files.kinds(hosts[0].directory).get(cell.kind)
     require(paths, "harness: the host has no such file")
     chosen = [Damage(hosts[0], cell.kind, paths[AGES[cell.age]], cell.fault, cell.place, content)]
-    if cell.placement == "all":
-        for host in hosts[1:]:
-            chosen.append(elsewhere(cell, host, chosen, content))
+    for host in hosts[1:cell.where.damaged]:
+        chosen.append(elsewhere(cell, host, chosen, content))
     return chosen

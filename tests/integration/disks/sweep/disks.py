@@ -1,5 +1,6 @@
 """File systems on loop devices, and the sectors beneath their files."""
 
+import contextlib
 import fcntl
 import os
 import re
@@ -45,7 +46,7 @@ class Disk:
         self.sync()
         for path in self.directory.rglob("*"):
             if path.is_file():
-                with path.open("rb") as file:
+                with contextlib.suppress(FileNotFoundError), path.open("rb") as file:  # a running host may remove it
                     os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
 
     def read_single_pages(self):
@@ -85,17 +86,19 @@ class Disk:
         with self.image.open("r+b", buffering=0) as image:
             os.pwrite(image.fileno(), content, sector)
 
-    def make_unreadable(self, sector):
+    def make_unreadable(self, sector, seconds):
+        """A read takes so long to fail."""
+        os.setxattr(self.image, "user.delay_ms", str(round(seconds * 1000)).encode())
         os.setxattr(self.image, "user.bad", str(sector).encode())
 
 
 def copy_images(bad_disk, disks, directory: Path):
-    """Puts a private copy beneath each disk (bad_disk.c). Returns the process that serves them."""
-    directory.mkdir(parents=True, exist_ok=True)
-    process = subprocess.Popen([bad_disk, directory, *(disk.image for disk in disks)])
-    insist(lambda: require((directory / "1").exists(), "harness: bad_disk does not serve"), 30, 0.005)
+    """Puts a private copy beneath each disk (bad_disk.c). Each has its own process, so that a slow one delays no other."""
     for number, disk in enumerate(disks, 1):
-        disk.image = directory / str(number)
+        copy = directory / str(number) / "1"
+        copy.parent.mkdir(parents=True, exist_ok=True)
+        subprocess.Popen([bad_disk, copy.parent, disk.image])
+        insist(lambda copy=copy: require(copy.exists(), "harness: bad_disk does not serve"), 30, 0.005)
+        disk.image = copy
         if disk.file_system == "btrfs":
             run("btrfstune", "-f", "-m", disk.image)  # a new UUID
-    return process

@@ -97,6 +97,13 @@ def keys_held(path, data, start, end, content):
     return set()
 
 
+def keys_of_fragments(kind, content):
+    """Parity does not name its object. The fragments of a short last chunk are too small for the value log."""
+    if kind.endswith(".sst:chunks"):
+        return {key for key in content.keys() if key.endswith("large")}
+    return set(filter(is_chunked, content.keys())) if kind.endswith(".seg") else set()
+
+
 def keys_behind(path, data, start):
     """A node cannot apply what follows a hole in its WAL."""
     if path.suffix != ".journal":

@@ -14,15 +14,19 @@ def has_passed(result):
 def line(result):
     problems = [": ".join(result[part]) for part in ("cluster", "salvage") if result.get(part)]
     notes = result.get("commands", []) + ([f"lost {result['lost']}"] if result.get("lost") else [])
-    return (f"{result['cell']:<72}{result['seconds']:5.1f} s  {'FAILED ' + '; '.join(problems) if problems else 'ok'}"
+    if "write_wait" in result:
+        notes.append(f"a write waited {result['write_wait']} s")
+    if "copied" in result:
+        notes.append(f"copied {result['copied']} of a disk")
+    return (f"{result['cell']:<80}{result['seconds']:5.1f} s  {'FAILED ' + '; '.join(problems) if problems else 'ok'}"
             + "".join(f" ({note})" for note in notes))
 
 
-def row(title, results):
+def row(title, results, placements):
     columns = [[not result["cluster"] for result in results if Cell.named(result["cell"]).placement == placement]
-               for placement in PLACEMENTS]
+               for placement in placements]
     columns.append([not result["salvage"] for result in results if "salvage" in result])
-    return f"{title:<40}" + "".join(f"{f'{sum(column)}/{len(column)}' if column else '-':>10}" for column in columns)
+    return f"{title:<40}" + "".join(f"{f'{sum(column)}/{len(column)}' if column else '-':>16}" for column in columns)
 
 
 def table(results):
@@ -32,8 +36,9 @@ def table(results):
         for part in ("cluster", "salvage"):
             if result.get(part):
                 by_reason[result[part][0]].append(result["cell"])
-    lines = [f"{'passed/total':<40}" + "".join(f"{title:>10}" for title in (*PLACEMENTS, "salvage"))]
-    lines += [row(kind, by_kind[kind]) for kind in sorted(by_kind)] + [row("total", results), ""]
+    placements = [name for name in PLACEMENTS if any(Cell.named(result["cell"]).placement == name for result in results)]
+    lines = [f"{'passed/total':<40}" + "".join(f"{title:>16}" for title in (*placements, "salvage"))]
+    lines += [row(kind, by_kind[kind], placements) for kind in sorted(by_kind)] + [row("total", results, placements), ""]
     for reason, cells in sorted(by_reason.items(), key=lambda entry: -len(entry[1])):
         lines += [f"{len(cells):5} {reason}", *(f"          {cell}" for cell in cells[:EXAMPLES])]
     return "\n".join(lines)

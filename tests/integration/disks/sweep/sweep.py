@@ -35,16 +35,18 @@ def parse():
     parser.add_argument("programs", type=absolute, help="directory of catena and its daemons")
     parser.add_argument("--bad-disk", type=absolute, help="the program bad_disk; default: in PROGRAMS/../tests")
     parser.add_argument("--file-system", choices=MKFS, default="ext4")
-    parser.add_argument("--placement", choices=PLACEMENTS, help="run only its cells, and prepare only its hosts")
+    parser.add_argument("--placement", type=re.compile, default=".*", metavar="REGEX",
+                        help=f"run only the cells of these, and prepare only their hosts: {', '.join(PLACEMENTS)}")
     parser.add_argument("--only", type=re.compile, default="", metavar="REGEX", help="run the cells whose name contains a match")
     parser.add_argument("--sample", type=int, metavar="N", help="run N of them, spread over the kinds of files and the placements")
-    parser.add_argument("--thin", action="store_true", help="give each file that holds no records each fault only once")
+    parser.add_argument("--thin", action="store_true", help="leave out cells that others cover (README.md)")
     parser.add_argument("--seed", type=int, default=1)
     parser.add_argument("--list", action="store_true", help="only print the names of the cells")
     parser.add_argument("--work", type=absolute, metavar="DIR", help="keep images, results and logs here, and resume from them")
     parser.add_argument("--again", choices=("failed", "all"), help="also run these cells that have a result, and keep their logs")
     parser.add_argument("--jobs", type=int, default=2 * len(os.sched_getaffinity(0)), metavar="N", help="cells at a time")
     parser.add_argument("--patience", type=float, default=30, metavar="SECONDS", help="how long a cluster may take to heal")
+    parser.add_argument("--slow", type=float, default=3, metavar="SECONDS", help="how long a read takes to fail under the fault slow")
     options = parser.parse_args()
     options.bad_disk = options.bad_disk or options.programs.parent / "tests/bad_disk"
     for program in (options.programs / "catena", options.bad_disk):
@@ -70,11 +72,19 @@ def shuffled(names, seed):
 
 
 def thinned(names, seed):
-    """Each fault once for each placement of a file without records. Such a file is checked as a whole, or never read."""
+    """Each fault once for each placement of a file without records. Such a file is checked as a whole, or never read.
+
+    After a first fault: each fault once for each placement of the other files, and in one of those placements for these.
+    """
     kept = {}
+    second = [name for name, placement in PLACEMENTS.items() if placement.first_fault]
     for name in shuffled(names, seed):
         cell = Cell.named(name)
-        kept.setdefault(name if HOLDS_RECORDS.search(cell.kind) else (cell.kind, cell.fault, cell.placement), name)
+        holds_records = HOLDS_RECORDS.search(cell.kind)
+        if holds_records and not cell.where.first_fault:
+            kept[name] = name
+        elif holds_records or not cell.where.first_fault or cell.placement == shuffled(second, (seed, cell.kind, cell.fault))[0]:
+            kept.setdefault((cell.kind, cell.fault, cell.placement), name)
     return kept.values()
 
 
@@ -105,7 +115,7 @@ class Sweep:
         shutil.rmtree(logs, ignore_errors=True)
         logs.mkdir(parents=True)
         fields |= {"work": self.work, "logs": logs, "programs": options.programs, "bad_disk": options.bad_disk,
-                   "file_system": options.file_system, "patience": options.patience}
+                   "file_system": options.file_system, "patience": options.patience, "slow": options.slow}
         start = time.monotonic()
         with (logs / "harness.log").open("w") as errors:
             process = subprocess.Popen([*UNSHARE, sys.executable, "-B", HERE / "task.py", json.dumps(fields, default=str)],
@@ -123,22 +133,22 @@ class Sweep:
             shutil.rmtree(logs)
         return result | {"cell": name, "seconds": round(time.monotonic() - start, 1)}
 
-    def prepare(self, hosts):
+    def prepare(self, layout):
         """Returns what can happen to a host at each moment."""
-        survey = self.work / f"{self.options.file_system}-{hosts}" / "survey.json"
+        survey = self.work / f"{self.options.file_system}-{layout}" / "survey.json"
         if not survey.exists():
-            result = self.run_task(f"prepare-{hosts}", hosts=hosts)
+            result = self.run_task(f"prepare-{layout}", layout=layout)
             if result["cluster"]:
-                sys.exit(f"cannot prepare {hosts} hosts: {': '.join(result['cluster'])}; see {self.logs(result['cell'])}")
+                sys.exit(f"cannot prepare the layout {layout}: {': '.join(result['cluster'])}; see {self.logs(result['cell'])}")
             survey.write_text(json.dumps(result))
         return json.loads(survey.read_text())
 
     def cells(self):
-        placements = {name: hosts for name, hosts in PLACEMENTS.items() if self.options.placement in (None, name)}
-        sizes = sorted(set(placements.values()))
-        surveys = dict(zip(sizes, self.pool.map(self.prepare, sizes), strict=True))
-        names = [f"{damage}/{placement}/{moment}" for placement, hosts in placements.items() for moment in MOMENTS
-                 for damage in surveys[hosts][moment]]
+        placements = {name: where for name, where in PLACEMENTS.items() if self.options.placement.fullmatch(name)}
+        layouts = sorted({where.layout for where in placements.values()})
+        surveys = dict(zip(layouts, self.pool.map(self.prepare, layouts), strict=True))
+        names = [f"{damage}/{placement}/{moment}" for placement, where in placements.items() for moment in MOMENTS
+                 for damage in surveys[where.layout][moment] if where.first_fault or "/slow/" not in damage]
         if self.options.thin:
             names = thinned(names, self.options.seed)
         return sample(filter(self.options.only.search, names), self.options.sample, self.options.seed)
@@ -148,7 +158,7 @@ class Sweep:
         results = {result["cell"]: result for result in map(json.loads, lines)}
         again = self.options.again
         due = [name for name in names if name not in results or again == "all" or again and not report.has_passed(results[name])]
-        tasks = [self.pool.submit(self.run_task, name, cell=name, hosts=PLACEMENTS[Cell.named(name).placement]) for name in due]
+        tasks = [self.pool.submit(self.run_task, name, cell=name, layout=Cell.named(name).where.layout) for name in due]
         for task in as_completed(tasks):
             result = task.result()
             results[result["cell"]] = result

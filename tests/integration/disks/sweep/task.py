@@ -11,7 +11,8 @@ from pathlib import Path
 import damage
 import disks
 import salvage
-from cells import Cell
+import second_fault
+from cells import LAYOUTS, Cell
 from cluster import Cluster
 from content import PLAIN, Content
 from oracle import Oracle, Wrong
@@ -24,10 +25,12 @@ class Task:
         self.work = Path(fields["work"])
         self.live = self.work / "live"  # the same path in every cell, but a mount of its own
         run("mount", "-t", "tmpfs", "cell", self.live)
-        self.prepared = self.work / f"{fields['file_system']}-{fields['hosts']}"
+        self.prepared = self.work / f"{fields['file_system']}-{fields['layout']}"
+        hosts, each, self.has_second_faults = LAYOUTS[fields["layout"]]
         self.disks = [disks.Disk(fields["file_system"], self.prepared / f"{number}.image", self.live / str(number))
-                      for number in range(1, fields["hosts"] + 1)]
-        self.cluster = Cluster(Path(fields["programs"]), self.disks, Path(fields["logs"]), fields["patience"])
+                      for number in range(1, hosts * each + 1)]
+        by_host = [self.disks[first:first + each] for first in range(0, hosts * each, each)]
+        self.cluster = Cluster(Path(fields["programs"]), by_host, Path(fields["logs"]), fields["patience"])
         self.content = Content()
         self.result = {}
 
@@ -43,11 +46,14 @@ class Task:
             cluster.start()
             cluster.await_health()
             self.content.write_round(cluster.s3, 60)
+            cluster.await_coding()
             if round_number == 0:
                 cluster.must("snapshot", "create", PLAIN, "then")
                 self.content.note_snapshot()
             cluster.await_health()
             cluster.stop()
+            if round_number == 0 and self.has_second_faults:
+                second_fault.add_ballast(cluster)
         self.content.save(self.prepared / "content.json")
         self.result["start"] = damage.survey(cluster.hosts[0].directory)
         for disk in self.disks:
@@ -55,7 +61,22 @@ class Task:
         cluster.is_new = False
         self.mount_copies()
         self.run_for_a_while()
+        if self.has_second_faults:
+            self.prepare_second_faults()
+        else:
+            self.result["running"] = damage.survey(cluster.hosts[0].directory)
+
+    def prepare_second_faults(self):
+        """Also measures what a rebuild copies if nothing else happens."""
+        cluster = self.cluster
+        second_fault.begin(cluster, "rebuild")
         self.result["running"] = damage.survey(cluster.hosts[0].directory)
+        second_fault.end(cluster, "rebuild")
+        cluster.await_health()
+        cluster.say(sorted((path.name, path.stat().st_size) for path in cluster.hosts[0].directory.rglob("*.seg")))
+        self.result["disk_bytes"] = cluster.hosts[-1].copied_bytes()
+        cluster.terminate(cluster.hosts[:1])
+        self.result["start"] = damage.survey(cluster.hosts[0].directory)
 
     def mount_copies(self):
         self.content.load(self.prepared / "content.json")
@@ -67,6 +88,7 @@ class Task:
         self.cluster.start()
         self.cluster.await_health()
         self.content.write_round(self.cluster.s3, 60)
+        self.cluster.await_coding()
         for disk in self.disks:
             disk.sync()
 
@@ -80,19 +102,56 @@ class Task:
         except Failure as failure:
             self.result["salvage"] = [failure.reason, failure.detail]
 
+    def inflict(self, cell):
+        chosen = damage.choose(cell, self.cluster.hosts, self.content)
+        for one in chosen:
+            self.cluster.say(f"{one}, which could hold {sorted(one.held)}")
+            one.inflict(self.fields["slow"])
+        self.result["damage"] = list(map(str, chosen))
+        return chosen
+
+    def run_second_fault(self, cell):
+        cluster, damaged = self.cluster, self.cluster.hosts[:cell.where.damaged]
+        cluster.has_default_timeouts = True
+        self.run_for_a_while()
+        second_fault.begin(cluster, cell.where.first_fault)
+        nodes = [json.loads((host.directory / "volume").read_text())["node"] for host in damaged]
+        if cell.moment == "start":
+            cluster.terminate(damaged)
+        for host in damaged:
+            host.disk.sync()
+            if cell.fault in ("eio", "slow"):
+                host.disk.read_single_pages()
+        chosen = self.inflict(cell)
+        for host in damaged:
+            host.disk.forget_cache()
+        if cell.moment == "start":
+            cluster.start(damaged)
+        oracle = second_fault.DegradedOracle(cluster, self.content, cell, chosen, self.result)
+        if not oracle.endure(nodes, self.fields["slow"]):
+            return
+        second_fault.end(cluster, cell.where.first_fault)
+        healed = Oracle(cluster, self.content, set(), False)
+        healed.settle(reads_first=False)
+        oracle.require_little_copied(json.loads((self.prepared / "survey.json").read_text())["disk_bytes"])
+        healed.require_writable()
+
     def run_cell(self):
-        cell, cluster = Cell.named(self.fields["cell"]), self.cluster
+        cell = Cell.named(self.fields["cell"])
         self.mount_copies()
+        if cell.where.first_fault:
+            self.run_second_fault(cell)
+        else:
+            self.run_single_fault(cell)
+
+    def run_single_fault(self, cell):
+        cluster = self.cluster
         is_alone = cell.placement == "only"
         if is_alone and cell.fault == "eio":
             self.disks[0].read_single_pages()
         if cell.moment == "running":
             self.run_for_a_while()
-        chosen = damage.choose(cell, cluster.hosts, self.content)
-        for one in chosen:
-            cluster.say(f"{one}, which could hold {sorted(one.held)}")
-            one.inflict()
-        self.result["damage"] = list(map(str, chosen))
+        chosen = self.inflict(cell)
         oracle = Oracle(cluster, self.content, chosen[0].at_risk if is_alone else set(), chosen[0].path.suffix == ".sst")
         try:
             if cell.moment == "running":
