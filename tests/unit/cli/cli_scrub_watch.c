@@ -89,6 +89,27 @@ START_TEST(only_a_pass_that_began_after_the_order_makes_a_disk_intact)
 }
 END_TEST
 
+START_TEST(a_fragment_is_awaited_only_if_enough_holders_run_to_rebuild_it)
+{
+    /* Node 1 stands for every holder that runs. */
+    struct catena_coding_slot slots[] = {{.node = 2, .is_complete = true},
+                                         {.node = 1, .is_complete = true, .is_available = true},
+                                         {.node = 1, .is_complete = true, .is_available = true}};
+    struct catena_coding_group group = {.shape = {2, 1}, .slots = slots, .slot_count = 3};
+    struct catena_coding coding = {.groups = &group, .group_count = 1};
+    make_cluster();
+    cluster.coding = &coding;
+    order();
+    end_pass();
+    fragments[1].lacking = 1;
+    ck_assert(!is_done_after(MINUTE_MS));
+    slots[2] = (struct catena_coding_slot){.node = 3, .is_complete = true};
+    ck_assert(is_done_after(1));
+    ck_assert_uint_eq(watch.disks[1].open_fragments, 1);
+    fragments[1].lacking = 0;
+}
+END_TEST
+
 START_TEST(a_node_that_is_down_is_not_verified)
 {
     make_cluster();
@@ -202,6 +223,7 @@ END_TEST
 
 SUITE_MAIN("cli_scrub_watch", only_a_pass_that_began_after_the_order_makes_a_disk_intact,
            a_node_that_is_down_is_not_verified,
+           a_fragment_is_awaited_only_if_enough_holders_run_to_rebuild_it,
            a_node_that_dies_in_its_pass_is_awaited_for_a_minute,
            a_pass_that_was_stopped_or_has_left_something_out_is_not_verified,
            a_pass_that_an_older_release_has_begun_is_not_verified,

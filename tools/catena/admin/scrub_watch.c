@@ -98,6 +98,28 @@ static enum wait count_damages(const struct catena_cluster *cluster,
     return most;
 }
 
+/* Whether the node lacks fragments of a group in which too few others run to rebuild them. */
+static bool lacks_sources(const struct catena_cluster *cluster, uint32_t node)
+{
+    for (size_t i = 0; i < cluster->coding->group_count; i++) {
+        const struct catena_coding_group *group = &cluster->coding->groups[i];
+        bool is_lacking = false;
+        uint32_t others = 0;
+        for (size_t j = 0; j < group->slot_count; j++) {
+            const struct catena_coding_slot *slot = &group->slots[j];
+            const struct catena_node *holder =
+                view_node(cluster, slot->is_complete ? slot->node : slot->outgoing);
+            if (holder != NULL && holder->node == node)
+                is_lacking = !slot->is_available;
+            else if (holder != NULL)
+                others += view_node_is_alive(holder);
+        }
+        if (is_lacking && others < group->shape.k)
+            return true;
+    }
+    return false;
+}
+
 static enum wait count_fragments(const struct catena_cluster *cluster,
                                  const struct catena_scrub *scrub, struct scrub_disk *disk)
 {
@@ -109,9 +131,9 @@ static enum wait count_fragments(const struct catena_cluster *cluster,
     disk->has_damage = disk->has_damage || now->corrupt > disk->corrupt_before || now->lacking > 0;
     disk->corrupt_before = now->corrupt; /* a restart resets it */
     disk->open_fragments = now->lacking;
-    return (!disk->is_audited || now->lacking > 0) && cluster->coding->groups_unreadable == 0
-               ? WAIT_HOPEFUL
-               : WAIT_NONE;
+    bool may_change =
+        !disk->is_audited || (now->lacking > 0 && !lacks_sources(cluster, scrub->node));
+    return may_change && cluster->coding->groups_unreadable == 0 ? WAIT_HOPEFUL : WAIT_NONE;
 }
 
 /* ---- gaps ---- */
