@@ -34,7 +34,8 @@ power_off c
 for host in a b; do corrupt "$host" "the first object"; done
 at a admin scrub >/dev/null
 until_true 60 "the object waits for the host" is_listed_as first unreadable
-{ at a admin damaged 2>&1 || true; } | grep -q "^UNREADABLE .*data/first .*waits for node $old" || complain "the list does not name the node"
+{ at a admin damaged 2>&1 || true; } | grep "^UNREADABLE .*data/first .*waits for node $old" >/dev/null ||
+    complain "the list does not name the node"
 
 say "the host gets a new disk"
 cp -a "$work/c/1" "$work/old"
