@@ -217,6 +217,12 @@ endforeach()
 # R192: two clients send the same transaction. Half of these worlds fail without that rule.
 add_test(NAME sim_twins COMMAND catena-sim --topic transactions --twins --seed 7 --worlds 8)
 set_tests_properties(sim_twins PROPERTIES TIMEOUT 300 LABELS sim)
+# Promise 15: faults during repairs, with and without a budget.
+if(NOT CATENA_SANITIZE)
+  add_test(NAME sim_worlds_second_faults COMMAND catena-sim --second-faults --seed 600001 --worlds 10)
+  add_test(NAME sim_worlds_unbudgeted COMMAND catena-sim --unbudgeted --seed 700001 --worlds 8)
+  set_tests_properties(sim_worlds_second_faults sim_worlds_unbudgeted PROPERTIES TIMEOUT 600 LABELS sim)
+endif()
 # Promise 11: full links cost no replica.
 add_test(NAME sim_overload COMMAND catena-sim --overload --seed 1 --worlds 12)
 set_tests_properties(sim_overload PROPERTIES TIMEOUT 300 LABELS sim COST 500)

@@ -23,6 +23,7 @@ struct sim_disk {
     uint64_t group;         /* number of the group being written */
     uint64_t latency_min_us;
     uint64_t latency_max_us;
+    uint64_t stalled_until_us;
     enum err fails; /* what the next group says */
     bool has_failed;
     uint64_t applied; /* how many batches the store has */
@@ -68,6 +69,11 @@ void disk_set_latency(struct sim_disk *disk, uint64_t min_us, uint64_t max_us)
 {
     disk->latency_min_us = min_us;
     disk->latency_max_us = max_us;
+}
+
+void disk_stall(struct sim_disk *disk, uint64_t us)
+{
+    disk->stalled_until_us = disk->process->world->now_us + us;
 }
 
 void disk_fail_next(struct sim_disk *disk, enum err err)
@@ -167,6 +173,10 @@ static void group_written(struct world *world, void *subject, uint64_t group)
     struct sim_disk *disk = subject;
     if (disk->group != group || disk->in_group == 0)
         return;
+    if (world->now_us < disk->stalled_until_us) {
+        world_plan(world, disk->stalled_until_us - world->now_us, group_written, disk, group);
+        return;
+    }
     /* A copy that is lost for good has to be one of several. */
     if (disk->fails != ERR_OK && (disk->fails == ERR_NO_SPACE || verify_is_whole(world))) {
         group_failed(disk);

@@ -196,6 +196,21 @@ static void finish_coding(struct world *world)
         world_fail(world, "the decoded archive cannot be read");
 }
 
+/* Nothing has to heal. But no answer may be wrong, and what cannot be read has to be reported. */
+static void judge_safety(struct world *world)
+{
+    for (unsigned scrubs = 0; scrubs < 2; scrubs++) {
+        (void)wait_until(world, is_quiet, SETTLE_US);
+        corruption_scrub_all(world);
+        world_run_until(world, world->now_us + SETTLE_US);
+    }
+    archive_read_all();
+    if (!wait_until(world, is_idle, 6 * QUIET_US))
+        world_fail(world, "the last reads are under way for ever");
+    if (!world->failed)
+        workload_check(world->workload);
+}
+
 static void live(struct world *world, struct outcome *outcome)
 {
     populate(world);
@@ -221,6 +236,10 @@ static void live(struct world *world, struct outcome *outcome)
     workload_end(world->workload);
     if (!wait_until(world, is_idle, QUIET_US) || !wait_until(world, is_operator_done, QUIET_US)) {
         world_fail(world, "operations are under way for ever");
+        return;
+    }
+    if (world->options.is_unbudgeted) {
+        judge_safety(world);
         return;
     }
     if (!heals(world)) {
@@ -277,6 +296,7 @@ static struct outcome run_world(const struct sim_options *options)
     deletions_init(world);
     events_init(world);
     stripes_init(world);
+    fault_second_init();
     live(world, &outcome);
     outcome.stripes = stripes_coded();
     stripes_release();
@@ -557,6 +577,8 @@ static int usage(void)
         "     --hosts: nodes share hosts and have unequal disks in every world\n"
         "     --narrow: links are narrow now and then in every world\n"
         "     --bad-reads: nodes have unreadable sectors and failing reads in every world\n"
+        "     --second-faults: pieces and sectors go bad during repairs in every world\n"
+        "     --unbudgeted: the same, also on all copies of a piece; only safety is judged\n"
         "     --overload: links are always narrow, there is no other fault, and no replica may go\n"
         "     --versions: a bucket keeps versions in every world\n"
         "     --snapshots: buckets get snapshots in every world\n"
@@ -654,6 +676,10 @@ int main(int argc, char **argv)
             wanted.narrow = true;
         else if (strcmp(argv[i], "--bad-reads") == 0)
             wanted.bad_reads = true;
+        else if (strcmp(argv[i], "--second-faults") == 0)
+            wanted.second_faults = true;
+        else if (strcmp(argv[i], "--unbudgeted") == 0)
+            wanted.is_unbudgeted = true;
         else if (strcmp(argv[i], "--overload") == 0)
             wanted.overload = true;
         else if (strcmp(argv[i], "--stops") == 0)

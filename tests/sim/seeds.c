@@ -86,6 +86,20 @@ static bool choose_large(const struct sim_options *wanted, struct sim_options *o
     return options->shape != NULL;
 }
 
+/* In none of the worlds that were pinned without them. A chain restart gives copies up by itself,
+ * so no budget could be kept beside it. */
+static void choose_second_faults(const struct sim_options *wanted, struct sim_options *options)
+{
+    uint64_t seed = options->seed;
+    bool is_drawn = seed % 139 >= 87 && seed % 139 < 101 && !is_regression(seed) &&
+                    wanted->events == 0 && !wanted->old_copies;
+    options->second_faults = wanted->second_faults || wanted->is_unbudgeted || is_drawn;
+    if (!options->second_faults)
+        return;
+    options->is_unbudgeted = wanted->is_unbudgeted || seed / 17 % 10 == 0;
+    options->events &= ~COVERAGE_BIT(COVERAGE_RESTART_FROM);
+}
+
 bool is_large_shape(const char *shape)
 {
     for (size_t i = 0; shape != NULL && i < ARRAY_COUNT(sizes); i++)
@@ -146,6 +160,7 @@ struct sim_options choose_options(const struct sim_options *wanted, uint64_t see
         options.hosts = false;
         return options;
     }
+    choose_second_faults(wanted, &options);
     if (!choose_large(wanted, &options))
         choose_coding(wanted, &options);
     return options;

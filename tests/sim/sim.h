@@ -83,6 +83,8 @@ struct sim_options {
     bool narrow;           /* links are narrow now and then (bandwidth.c) */
     bool overload;         /* they always are, and there is no other fault */
     bool bad_reads;        /* R131, R132: reads of nodes fail (fault_reads.h) */
+    bool second_faults;    /* during repairs (fault_second.c) */
+    bool is_unbudgeted;    /* they may destroy every copy of a piece: only safety is judged */
     uint32_t check_every;  /* the cores' deep checks: every so many steps; 0 = 1 */
 
     const struct topic *topic; /* NULL: none (topic.h) */
@@ -370,6 +372,8 @@ struct kv_memory *disk_preview(const struct sim_disk *disk);
 void disk_crash(struct sim_disk *disk);
 void disk_set_latency(struct sim_disk *disk, uint64_t min_us, uint64_t max_us);
 /* The next group is not written, or only a part of it: STORED says so. */
+/* Nothing is written for so long. */
+void disk_stall(struct sim_disk *disk, uint64_t us);
 void disk_fail_next(struct sim_disk *disk, enum err err);
 /* It did, and its process has not noticed yet. */
 bool disk_has_failed(const struct sim_disk *disk);

@@ -104,6 +104,8 @@ static void send_master(struct sim_node *node, const struct wire_message *messag
     wire_message_copy(message, &node->last);
     if (message->type == WIRE_HEARTBEAT && node->process->world->options.hosts)
         hosts_report(node->process, &node->last.u.heartbeat);
+    if (message->type == WIRE_HEARTBEAT)
+        node->last.u.heartbeat.failed_reads = fault_second_slow_failures(node->process);
     node->last_sent = 0;
     if (node->leader != 0 && node->process->local_us < node->confirmed_until_us)
         pass_to(node, node->leader);
@@ -298,7 +300,9 @@ static void step(struct sim_node *node, struct cn_event *event)
     event->now_us = node->process->local_us;
     event->wall_ms = process_wall_ms(node->process);
     node->failed_reads = count_failed_reads(node) - node->workers.fatal_reads;
+    uint64_t met = fault_second_sectors_met(node->process, disk_store(node->disk));
     cn_core_step(node->core, event, &node->effects);
+    fault_second_stall(node->process, disk_store(node->disk), met);
     if (world->options.check && node->steps++ % world->options.check_every == 0)
         cn_core_check(node->core);
     stripes_observe(node->process, &node->effects);
@@ -324,8 +328,10 @@ static bool end_walk(struct sim_node *node, struct walk *running)
         cn_verifier_new(&kv, &node->process->world->cluster, walk.chain, walk.depth);
     struct cn_event event = {.kind = CN_EVENT_VERIFIED, .chain = walk.chain, .token = walk.token};
     bool is_done = false;
+    uint64_t met = fault_second_sectors_met(node->process, walk.rows);
     while (event.err == ERR_OK && !is_done)
         event.err = cn_verifier_step(verifier, 100, &is_done);
+    fault_second_stall(node->process, walk.rows, met);
     event.verified = event.err == ERR_OK ? cn_verifier_result(verifier) : NULL;
     step(node, &event);
     cn_verifier_free(verifier);

@@ -10,6 +10,7 @@
 #include "chainnode/core/format/rows_codec.h"
 #include "tests/sim/check/excuses.h"
 #include "tests/sim/check/restarts.h"
+#include "tests/sim/fault/fault_reads.h"
 
 enum { REPORT_US = 3000000, CHAIN_BYTES = 4 };
 
@@ -78,8 +79,8 @@ void losses_observe_batch(const struct sim_process *node, const struct kv_batch 
 
 void losses_judge_alarm(const struct sim_process *node, const char *line)
 {
-    if (all.rows.count == 0 && !all.world->options.bad_reads && restarts_count() == 0 &&
-        strstr(line, "was corrupt and is replaced") != NULL)
+    if (all.rows.count == 0 && !all.world->options.bad_reads && !fault_reads_have_met_sector() &&
+        restarts_count() == 0 && strstr(line, "was corrupt and is replaced") != NULL)
         world_fail(all.world, "%s repairs what no fault has damaged: %s", node->name, line);
 }
 

@@ -16,6 +16,7 @@
 #include "chainnode/core/format/rows_version.h"
 #include "chainnode/core/integrity/verify.h"
 #include "config_master/core/state/cm_state.h"
+#include "config_master/core/state/retired_table.h"
 #include "tests/lib/chunk_census.h"
 #include "tests/sim/check/excuses.h"
 #include "tests/sim/check/restarts.h"
@@ -224,7 +225,11 @@ static bool is_candidate(const struct world *world, unsigned family, struct slic
     struct cn_object_key name;
     if (is_known(family, key))
         return false;
-    if (family == CN_FAMILY_OBJECTS && !world->options.corrupt_records &&
+    /* A node goes on without a value that lies in the value log. */
+    bool is_outside = family == CN_FAMILY_OBJECTS && world->options.second_faults &&
+                      !world->options.is_unbudgeted &&
+                      cn_object_head_bytes(key, value, value.length) < value.length;
+    if (family == CN_FAMILY_OBJECTS && !world->options.corrupt_records && !is_outside &&
         !(cn_object_key_decode(key, &name) && archive_has_key(name.name)))
         return false;
     return family == CN_FAMILY_CHUNKS ||
@@ -299,6 +304,8 @@ static void do_harm(struct world *world, const struct piece *piece, uint32_t nod
                          : kv_memory_lose(store, piece->family, cn_key_slice(&key));
     if (!was_there)
         return;
+    if (harm == HARM_UNREADABLE)
+        fault_second_note_sector(process_find(world, SIM_NODE, node));
     losses_note_row(process_find(world, SIM_NODE, node), piece->family, cn_key_slice(&key));
     world_trace(world, "event: piece %u of chain %u (family %u, upload %016llx) %s on node%u",
                 (unsigned)(piece - corruption.pieces), chain, piece->family,
@@ -398,6 +405,77 @@ bool corruption_spare_only(const struct sim_process *keeper, uint32_t chain)
         if (id != keeper->id)
             do_harm(world, piece, id, chain);
     return true;
+}
+
+/* ---- during a repair ---- */
+
+static bool is_archived(const struct piece *piece)
+{
+    struct cn_object_key name;
+    return piece->family == CN_FAMILY_CHUNKS
+               ? archive_owns(id128_get(piece->key.bytes + CHAIN_BYTES))
+               : cn_object_key_decode(cn_key_slice(&piece->key), &name) &&
+                     archive_has_key(name.name);
+}
+
+/* The budget: whether the node has the piece intact on a disk that will return. A stale replica
+ * counts while its chain is short, since no order can delete it then (R146), and only for what is
+ * never replaced. A joiner would drop a chunk that has vanished from its source (limitations.md).
+ */
+static bool can_keep(struct world *world, const struct piece *piece, const struct cm_state *state,
+                     uint32_t chain, uint32_t id)
+{
+    const struct plan_row *row = &state->chains[chain].active;
+    const struct sim_process *node = process_find(world, SIM_NODE, id);
+    const struct cm_node *known = cm_state_node(state, id);
+    if (known == NULL || node->is_retired || !sim_node_has_disk(node, &known->disk) ||
+        copy_on(world, piece, id, chain) != COPY_INTACT)
+        return false;
+    const struct wire_retired copy = {WIRE_RETIRED_REPLICA, chain, 0, 0};
+    return cm_row_has_node(row, id) ||
+           (row->joiner.node != id && row->members_count < world->options.replicas &&
+            is_archived(piece) && !cm_retired_is_ordered(state, known, &copy));
+}
+
+bool corruption_strike_again(struct world *world, uint32_t chain)
+{
+    const struct cm_state *state = verify_leader_state(world);
+    const struct plan_row *row = &state->chains[chain].active;
+    if (state->features < FEATURES_REPAIR || state->chains_wanted != 0 ||
+        row->members_count > world->options.replicas || is_superseded(world, row))
+        return false;
+    struct piece *piece =
+        pick_piece(world, row, events_once_in(2) ? CN_FAMILY_OBJECTS : CN_FAMILY_CHUNKS, 0);
+    if (piece == NULL)
+        return false;
+    if (world->options.is_unbudgeted && is_archived(piece)) {
+        piece->is_destroyed = true;
+        for (uint32_t id = 1; id <= world->options.nodes; id++)
+            if (!events_once_in(8))
+                do_harm(world, piece, id, chain);
+        return true;
+    }
+    uint32_t keeper = 0;
+    uint64_t seen = 0;
+    for (uint32_t id = 1; id <= world->options.nodes; id++)
+        if (can_keep(world, piece, state, chain, id) && events_once_in(++seen))
+            keeper = id;
+    for (uint32_t i = 0; keeper != 0 && i < row->members_count; i++)
+        if (row->members[i].node != keeper && !events_once_in(4))
+            do_harm(world, piece, row->members[i].node, chain);
+    return keeper != 0;
+}
+
+bool corruption_is_reported(struct world *world, uint32_t chain)
+{
+    bool is_reported = false;
+    for (uint32_t id = 1; id <= world->options.nodes && !is_reported; id++) {
+        const struct cn_core *core = sim_node_core(process_find(world, SIM_NODE, id));
+        struct cn_chain_view view;
+        is_reported = core != NULL && cn_core_view(core, chain, &view) &&
+                      view.role != CN_ROLE_NONE && (view.is_damaged || view.has_bad_chunks);
+    }
+    return is_reported;
 }
 
 bool corruption_has_struck(void)

@@ -76,6 +76,11 @@ bool corruption_is_on(struct world *world, uint32_t node);
 /* Destroys one of the archive's chunks in the chain on every disk but this one. False: it has none
  * that will do. The masters have a leader. */
 bool corruption_spare_only(const struct sim_process *keeper, uint32_t chain);
+/* Damages copies of one piece of the chain, in whatever state that is (fault_second.c). False: it
+ * has none that will do. The masters have a leader. */
+bool corruption_strike_again(struct world *world, uint32_t chain);
+/* Whether a replica of the chain reports damage. */
+bool corruption_is_reported(struct world *world, uint32_t chain);
 bool corruption_has_struck(void);
 /* Every running node scrubs all its chains once. */
 void corruption_scrub_all(struct world *world);

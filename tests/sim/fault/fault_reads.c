@@ -258,13 +258,22 @@ struct kv fault_reader_init(struct fault_reader *reader, const struct sim_proces
                                       .iterator_rest = rest_of,
                                       .iterator_free = free_walk};
     *reader = (struct fault_reader){.node = node, .inner = kv_memory_interface_lazy(store)};
-    return node->world->options.bad_reads ? (struct kv){.ops = &ops, .context = reader}
-                                          : reader->inner;
+    return node->world->options.bad_reads || node->world->options.second_faults
+               ? (struct kv){.ops = &ops, .context = reader}
+               : reader->inner;
 }
 
 uint64_t fault_reads_sector_count(const struct sim_process *node)
 {
     return reads.nodes[node->id].sector_count;
+}
+
+bool fault_reads_have_met_sector(void)
+{
+    bool has_met = false;
+    for (unsigned id = 0; id <= SIM_NODES_MAX; id++)
+        has_met = has_met || reads.nodes[id].sector_count > 0;
+    return has_met;
 }
 
 bool fault_reads_take_failure(const struct sim_process *node)
@@ -284,14 +293,16 @@ static void heal_sector(struct world *world, void *subject, uint64_t number)
     reads.sector_node = NULL;
 }
 
-static void spoil_sector(struct world *world, struct sim_process *node)
+void fault_reads_spoil_sector(struct sim_process *node)
 {
+    struct world *world = node->world;
     static const unsigned families[] = {CN_FAMILY_OBJECTS, CN_FAMILY_OBJECTS, CN_FAMILY_CHUNKS,
                                         CN_FAMILY_MULTI};
     struct kv_memory *store = sim_node_store(world, node->id);
     unsigned family = families[world_draw(world, 0, ARRAY_COUNT(families) - 1)];
     size_t count = kv_memory_count(store, family);
-    if (count == 0 || reads.sector_node != NULL || !verify_is_whole(world))
+    if (count == 0 || reads.sector_node != NULL ||
+        (!world->options.second_faults && !verify_is_whole(world)))
         return;
     uint64_t first = world_draw(world, 0, count - 1);
     uint64_t end = first + world_draw(world, 1, SECTOR_RECORDS_MAX);
@@ -309,6 +320,7 @@ static void spoil_sector(struct world *world, struct sim_process *node)
         return;
     reads.sector_node = node;
     reads.family = family;
+    fault_second_note_sector(node);
     world_trace(world, "fault: %s has an unreadable sector with %u records of family %u",
                 node->name, (unsigned)(seen - first), family);
     if (family == CN_FAMILY_CHUNKS)
@@ -328,7 +340,7 @@ static void next_fault(struct world *world, void *subject, uint64_t number)
         reads.nodes[node->id].countdown = world_draw(world, 1, READS_BEFORE_MAX);
         reads.nodes[node->id].err = errs[world_draw(world, 0, ARRAY_COUNT(errs) - 1)];
     } else {
-        spoil_sector(world, node);
+        fault_reads_spoil_sector(node);
     }
     world_plan(world, world_draw(world, 100000, 1000000), next_fault, NULL, 0);
 }

@@ -124,6 +124,7 @@ void faults_begin(struct world *world)
     coding_operator_begin(world);
     coding_faults_begin(world);
     fault_reboots_begin(world);
+    fault_second_begin(world);
     events_begin(world);
 }
 

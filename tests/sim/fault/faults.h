@@ -1,7 +1,7 @@
 /* What the files of the faults share. Private to tests/sim/fault*.c.
  *
- * Every fault ends by itself after a while, and faults_end() ends all. A fault that takes a copy of
- * the data away happens only while every chain is whole. */
+ * Every fault ends by itself after a while, and faults_end() ends all. A fault that takes a whole
+ * disk away happens only while every chain is whole. */
 #ifndef CATENA_TESTS_SIM_FAULTS_H
 #define CATENA_TESTS_SIM_FAULTS_H
 
@@ -149,6 +149,20 @@ void fault_readers_begin(struct world *world);
 
 /* fault_repair_rate.c */
 void fault_repair_rate_begin(struct world *world);
+
+/* fault_second.c */
+/* Before any process of a world starts. */
+void fault_second_init(void);
+void fault_second_begin(struct world *world);
+/* The node's disk has a new bad sector. */
+void fault_second_note_sector(const struct sim_process *node);
+/* How many reads of the node have met a bad sector of this store, or of its snapshot. */
+uint64_t fault_second_sectors_met(const struct sim_process *node, const struct kv_memory *store);
+/* If more have than `met_before`, the node's disk may stall. The reader has its answer at once. */
+void fault_second_stall(const struct sim_process *node, const struct kv_memory *store,
+                        uint64_t met_before);
+/* For heartbeats: the stalls that have ended. */
+uint64_t fault_second_slow_failures(const struct sim_process *node);
 
 /* fault_stops.c */
 void fault_stops_begin(struct world *world);

@@ -305,7 +305,9 @@ static void read_ends(struct job *job, enum err err)
     bool is_lost = err == ERR_NO_KEY || is_chunk_given_up(place_of_object(object), err);
     if (is_lost && !object->is_destroyed)
         expect_set_aside(object);
-    if (err == ERR_OK || is_lost) {
+    bool is_named = archive.world->options.is_unbudgeted && job->tries_left == 1 &&
+                    corruption_is_reported(archive.world, job->chain);
+    if (err == ERR_OK || is_lost || is_named) {
         job->object++;
         job->tries_left = LAST_TRIES;
     } else if (--job->tries_left == 0) {
@@ -415,7 +417,7 @@ static void create_bucket(struct world *world, void *subject, uint64_t number)
 void archive_begin(struct world *world)
 {
     if (world->options.events == 0 && world->options.coding_width == 0 &&
-        !world->options.old_copies)
+        !world->options.old_copies && !world->options.second_faults)
         return;
     archive.world = world;
     archive.is_running = true;

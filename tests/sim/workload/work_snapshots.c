@@ -115,7 +115,8 @@ static void note_failure(const struct user *user, struct slice key, enum err err
     bool is_gone =
         (err == ERR_NO_BUCKET && !excused(EXCUSE_ROLLED_BACK_ANSWER, rollback_has_all_masters())) ||
         (err == ERR_NOT_FOUND &&
-         !excused(EXCUSE_CORRUPT_SNAPSHOT, events_include(COVERAGE_CORRUPTION)));
+         !excused(EXCUSE_CORRUPT_SNAPSHOT,
+                  events_include(COVERAGE_CORRUPTION) || topic_world()->options.second_faults));
     if (!user->snapshot->may_be_deleted && (is_gone || user->is_last)) {
         world_fail(topic_world(), "%s was not deleted, but cannot be read: %s",
                    user->snapshot->pinned, err_name(err));
