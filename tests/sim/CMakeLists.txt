@@ -219,7 +219,7 @@ add_test(NAME sim_twins COMMAND catena-sim --topic transactions --twins --seed 7
 set_tests_properties(sim_twins PROPERTIES TIMEOUT 300 LABELS sim)
 # Promise 15: faults during repairs, with and without a budget.
 if(NOT CATENA_SANITIZE)
-  add_test(NAME sim_worlds_second_faults COMMAND catena-sim --second-faults --seed 600001 --worlds 10)
+  add_test(NAME sim_worlds_second_faults COMMAND catena-sim --second-faults --seed 600001 --worlds 15)
   add_test(NAME sim_worlds_unbudgeted COMMAND catena-sim --unbudgeted --seed 700001 --worlds 8)
   set_tests_properties(sim_worlds_second_faults sim_worlds_unbudgeted PROPERTIES TIMEOUT 600 LABELS sim)
 endif()
