@@ -28,7 +28,7 @@ void cm_absences_grow(struct cm_core *core);
 /* A node was removed; on every master. If it registers again, no chain waits for it. */
 void cm_absences_removed(struct cm_core *core, uint32_t node);
 /* A node's maintenance began, goes on or ended; on every master. */
-void cm_absences_maintained(struct cm_core *core, uint32_t node);
+void cm_absences_maintained(struct cm_core *core, uint32_t id);
 /* The leader has proposed a change of it, which the countdown must not overwrite. */
 void cm_absences_maintenance_proposed(struct cm_core *core, uint32_t id);
 /* The node's published state has changed; on every master. */

@@ -5,6 +5,8 @@
 #include "chainnode/core/reports/chain_report.h"
 #include "chainnode/core/resync/catch_up_target.h"
 #include "chainnode/core/state/state.h"
+#include "config_master/core/leader/books.h"
+#include "config_master/core/leader/context.h"
 #include "config_master/core/state/cm_state.h"
 #include "config_master/server/server.h"
 #include "tests/sim/check/excuses.h"
@@ -15,8 +17,8 @@ enum {
     LOOK_US = 50000,
     /* Below the heartbeat timeout: a node whose heartbeats have no longer gaps is alive. */
     GAP_US = 350000,
-    /* A node has been fit for this long before a joiner appears, so the choice has seen it. */
-    KNOWN_US = 500000,
+    /* The leader has noticed within this time that a disk is well again. */
+    NOTICED_US = 150000,
     /* A node that returns during a long resync has replaced it within this time. */
     REPLACED_US = 3000000,
     /* A failed link is avoided for at most the longest re-admission delay. */
@@ -28,7 +30,8 @@ enum {
 struct heard {
     uint64_t incarnation;
     uint64_t beat_us;
-    uint64_t unfit_us; /* the latest gap, or heartbeat that told of a bad or nearly full disk */
+    bool has_reported; /* this incarnation has sent a full report */
+    uint64_t unfit_us; /* the latest heartbeat that told of a bad or nearly full disk */
     uint64_t cut_us;   /* the latest report of a failed link, by this node or about it */
 };
 
@@ -43,8 +46,9 @@ struct replica {
 /* The repair of one chain under one leader. */
 struct repair {
     uint64_t looked_us;
-    uint64_t epoch;
     struct replica replicas[SIM_NODES_MAX + 1];
+    uint64_t proposal;
+    struct replica at_choice[SIM_NODES_MAX + 1]; /* when the latest change was proposed */
     struct wire_member joiner;
     uint64_t joined_us;
     bool is_full;         /* the joiner's resync is no catch-up */
@@ -91,8 +95,9 @@ void joiners_note_beat(struct sim_process *master, const struct wire_heartbeat *
         return;
     uint64_t now_us = master->world->now_us;
     struct heard *heard = &all.heard[beat->node];
-    if (heard->incarnation != beat->incarnation || now_us > heard->beat_us + GAP_US ||
-        is_disk_in_trouble(beat))
+    heard->has_reported =
+        beat->full_report || (heard->has_reported && heard->incarnation == beat->incarnation);
+    if (is_disk_in_trouble(beat))
         heard->unfit_us = now_us;
     heard->incarnation = beat->incarnation;
     heard->beat_us = now_us;
@@ -149,7 +154,7 @@ static bool is_steady(const struct world *world, const struct cm_state *state, u
 {
     const struct cm_node *node = cm_state_node(state, id);
     const struct heard *heard = &all.heard[id];
-    return node != NULL && node->state == WIRE_NODE_ALIVE &&
+    return node != NULL && node->state == WIRE_NODE_ALIVE && heard->has_reported &&
            node->incarnation == heard->incarnation && world->now_us <= heard->beat_us + GAP_US;
 }
 
@@ -177,7 +182,7 @@ static bool is_excused(const struct world *world, const struct cm_state *state,
         if (hosts_are_shared(world, id, row->members[i].node))
             return true;                                                       /* R71 */
     return cm_state_node(state, id)->is_draining ||                            /* D31 */
-           world->now_us < heard->unfit_us + LOOK_US * 3 ||                    /* R43, R157 */
+           world->now_us < heard->unfit_us + NOTICED_US ||                     /* R43, R157 */
            (heard->cut_us != 0 && world->now_us < heard->cut_us + AVOIDED_US); /* R35 */
 }
 
@@ -201,7 +206,6 @@ static void look(struct world *world, const struct cm_state *state, const struct
 {
     struct repair *repair = &all.repairs[row->chain];
     bool has_source = can_be_repaired(world, state, row);
-    repair->looked_us = world->now_us;
     for (uint32_t id = 1; id <= world->options.nodes; id++) {
         struct replica replica = replica_on(world, row, id);
         struct replica *before = &repair->replicas[id];
@@ -228,7 +232,6 @@ static void count_start(struct world *world, const struct plan_row *row)
                    row->joiner.node, row->chain);
 }
 
-/* The replicas are those of the last look, before the new joiner has begun to change its own. */
 static void note_joiner(struct world *world, const struct plan_row *row)
 {
     struct repair *repair = &all.repairs[row->chain];
@@ -243,14 +246,11 @@ static void note_joiner(struct world *world, const struct plan_row *row)
     if (row->joiner.node == 0)
         return;
     count_start(world, row);
-    struct replica chosen = replica_on(world, row, row->joiner.node);
-    if (!chosen.is_complete)
-        chosen = repair->replicas[row->joiner.node];
+    struct replica chosen = repair->at_choice[row->joiner.node];
     repair->is_from_scratch = !chosen.is_complete;
     for (uint32_t id = 1; id <= world->options.nodes; id++) {
-        const struct replica *replica = &repair->replicas[id];
+        const struct replica *replica = &repair->at_choice[id];
         if (replica->can_catch_up && replica->fit_us != 0 &&
-            world->now_us >= replica->fit_us + KNOWN_US &&
             origin_compare(replica->position, chosen.position) > 0)
             repair->passed_over = id;
     }
@@ -263,16 +263,21 @@ void joiners_observe(struct sim_process *master)
     for (uint32_t i = 0; state != NULL && i < state->chain_count; i++) {
         const struct plan_row *row = &state->chains[i].active;
         struct repair *repair = &all.repairs[i];
-        if (repair->epoch == 0)
+        if (repair->looked_us == 0)
             repair->joiner = row->joiner; /* a former leader chose it */
         if (!cm_member_equal(repair->joiner, row->joiner))
             note_joiner(world, row);
-        if (repair->epoch != row->epoch || world->now_us >= repair->looked_us + LOOK_US) {
+        uint64_t proposal = server_core(sim_master_server(master))->books[i].proposal;
+        bool is_choice = proposal != repair->proposal && proposal != 0;
+        if (is_choice || world->now_us >= repair->looked_us + LOOK_US) {
+            repair->looked_us = world->now_us;
             if (row->members_count < row->replicas)
                 look(world, state, row);
             else
                 memset(repair->replicas, 0, sizeof repair->replicas);
         }
-        repair->epoch = row->epoch;
+        if (is_choice)
+            memcpy(repair->at_choice, repair->replicas, sizeof repair->at_choice);
+        repair->proposal = proposal;
     }
 }

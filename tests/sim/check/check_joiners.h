@@ -1,5 +1,5 @@
-/* The oracle for the choice of a joiner (R197-R199). It asks the leader nothing: it goes by what
- * the nodes have and have said, and by the map.
+/* The oracle for the choice of a joiner (R197-R199). It goes by what the nodes have and have said,
+ * and by the map. From the leader it takes only the moment at which a change is proposed.
  *
  * - No chain is copied in full although a fit node has a replica that could catch up (promise 10).
  * - No chain stays below its write floor behind a copy to an empty disk, although a fit node has a
