@@ -3,7 +3,7 @@
 #ifndef CATENA_CONFIG_MASTER_CORE_LEADER_JOINERS_H
 #define CATENA_CONFIG_MASTER_CORE_LEADER_JOINERS_H
 
-#include "config_master/core/cm_core.h"
+#include "config_master/core/leader/live.h"
 #include "config_master/plan/chain_plan.h"
 #include "config_master/plan/join_plan.h"
 
@@ -15,6 +15,14 @@ struct cm_wait {
     bool is_anybody_back; /* one of them is alive */
     uint32_t substitute;  /* who would join if none of them were back; 0: nobody could */
 };
+
+/* Counts memberships, resyncs, weights and space; once before a planning run. */
+void cm_resyncs_count(struct cm_core *core);
+/* Counts a resync of the chain to that node, which is about to be proposed. */
+void cm_resyncs_add(struct cm_core *core, const struct plan_row *row, uint32_t node,
+                    enum cm_resync_kind kind);
+/* False if no repair of the chain can begin now, because its tail or all other nodes are busy. */
+bool cm_resyncs_have_room(struct cm_core *core, const struct plan_row *row);
 
 /* JOIN_NOBODY if the chain has all its replicas. */
 struct join_decision cm_joiners_plan(const struct cm_core *core, const struct plan_row *row);

@@ -9,7 +9,6 @@
 #include "config_master/core/leader/live.h"
 #include "config_master/core/leader/replan.h"
 #include "config_master/core/leader/rescue.h"
-#include "config_master/core/leader/resyncs.h"
 #include "config_master/core/leader/space.h"
 #include "config_master/core/leader/split.h"
 #include "config_master/core/leader/topology.h"

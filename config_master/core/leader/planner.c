@@ -16,7 +16,6 @@
 #include "config_master/core/leader/live.h"
 #include "config_master/core/leader/publish.h"
 #include "config_master/core/leader/replan.h"
-#include "config_master/core/leader/resyncs.h"
 #include "config_master/core/leader/stop.h"
 #include "config_master/core/state/membership.h"
 #include "config_master/plan/validate.h"

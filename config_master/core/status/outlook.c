@@ -13,7 +13,6 @@
 #include "config_master/core/leader/moves.h"
 #include "config_master/core/leader/node_start.h"
 #include "config_master/core/leader/reach.h"
-#include "config_master/core/leader/resyncs.h"
 #include "config_master/core/leader/space.h"
 #include "config_master/core/retired/need.h"
 #include "config_master/core/state/group_table.h"

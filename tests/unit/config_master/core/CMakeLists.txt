@@ -1,7 +1,7 @@
 add_library(catena_test_master STATIC world.c)
 target_link_libraries(catena_test_master PUBLIC catena_cm_core PkgConfig::CHECK)
 target_compile_definitions(catena_test_master PRIVATE CM_CORE_TEST_DIRECTORY="${CMAKE_CURRENT_SOURCE_DIR}")
-foreach(test beat bucket_snapshots command cut_links damage disks durability features golden health jobs joiners keeping marks moves old_copies patience placement power quotas restore scrub snapshot split swap trust versioning)
+foreach(test beat bucket_snapshots command cut_links damage disks durability features golden health jobs keeping marks moves old_copies patience placement power quotas restore scrub snapshot split swap trust versioning)
   catena_unit_test(cm_${test} LIBS catena_test_master)
 endforeach()
 catena_unit_test(cm_publish OPTIMIZED LIBS catena_test_master)

@@ -1,3 +1,4 @@
 catena_unit_test(cm_retired LIBS catena_test_master)
 catena_unit_test(cm_removal LIBS catena_test_master)
 catena_unit_test(cm_returns LIBS catena_test_master)
+catena_unit_test(cm_joiners LIBS catena_test_master)
