@@ -322,13 +322,14 @@ static void report(const struct cli *cli, const struct catena_damaged_list *list
             "docs/guides/troubleshooting.md)",
             waiting, cluster->chain_count);
     if (awaited != 0)
-        cli_fatal(
-            cli, CLI_CORRUPT,
-            "%zu unreadable: node %" PRIu32 " could not be asked for what they lack, so they may "
-            "be readable again when it answers. Delete nothing, and keep every disk. Start the "
-            "nodes that are down, or see the log of one that runs. Remove a node whose disk "
-            "is gone permanently (catena admin node-remove), and this command says what is lost",
-            lost, awaited);
+        cli_fatal(cli, CLI_CORRUPT,
+                  "%zu unreadable: node %" PRIu32 " could not be asked for what they lack, so they "
+                  "may be readable again when it answers. Delete no objects or snapshots, and keep "
+                  "every disk. Start the nodes that are down, or see the log of one that runs. If "
+                  "their disks are gone permanently, %s",
+                  lost, awaited,
+                  records == NULL ? "run catena admin node-remove, and list again"
+                                  : advice_for(records, cluster->features, advice, sizeof advice));
     if (coded > 0 && coded == lost)
         cli_fatal(
             cli, CLI_CORRUPT,
