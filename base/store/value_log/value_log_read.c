@@ -303,6 +303,8 @@ static void request_stretch(struct value_log *log, uint64_t id, uint64_t begin, 
     int fd = -1;
     if (file_take(log, id, &fd, &place) != ERR_OK)
         return;
+    if (failed_reads_cover(fd, begin, (size_t)(end - begin))) /* R200 */
+        end = begin;
     for (uint64_t at = begin; at < end;) {
         uint64_t next = at - (at % ADVICE_BYTES) + ADVICE_BYTES;
         next = next < end ? next : end;
