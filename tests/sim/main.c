@@ -31,7 +31,6 @@ enum {
     PREPARE_US = 20000000,
     QUIET_US = 90000000,
     LATE_US = 30000000, /* from the end of the faults until the cluster has healed */
-    VERIFY_PAUSE_US = 60000000,
     WORLDS_PER_COST = 1000,
     SETTLE_US = 8000000,
     FIXED_SEEDS = 12,
@@ -232,7 +231,6 @@ static void live(struct world *world, struct outcome *outcome)
     faults_end(world);
     uint64_t healed_at = world->now_us;
     world_run_until(world, world->now_us + 1000000);
-    uint64_t pause_us = verify_has_corrupt_member(world) ? VERIFY_PAUSE_US : 0;
     workload_end(world->workload);
     if (!wait_until(world, is_idle, QUIET_US) || !wait_until(world, is_operator_done, QUIET_US)) {
         world_fail(world, "operations are under way for ever");
@@ -247,8 +245,7 @@ static void live(struct world *world, struct outcome *outcome)
         return;
     }
     outcome->quiet_after_us = world->now_us - healed_at;
-    if (outcome->quiet_after_us > LATE_US &&
-        !excused(EXCUSE_VERIFY_PAUSE, outcome->quiet_after_us <= LATE_US + pause_us))
+    if (outcome->quiet_after_us > LATE_US)
         world_cost(world, "the cluster has healed only %llu s after the last fault",
                    (unsigned long long)(outcome->quiet_after_us / 1000000));
     coding_note_outdated_stubs(world);

@@ -471,8 +471,6 @@ const struct cm_state *verify_leader_state(struct world *world);
 bool verify_is_serving(struct world *world);
 /* The same, no piece is corrupt, and every stripe has a margin: one disk may be lost. */
 bool verify_is_whole(struct world *world);
-/* Some replica that serves takes itself for corrupt. */
-bool verify_has_corrupt_member(struct world *world);
 /* Is every chain of full length, with nothing pending? Says what is missing otherwise. */
 bool verify_is_quiet(struct world *world, struct text *ret_missing);
 

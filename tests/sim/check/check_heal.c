@@ -226,16 +226,3 @@ bool verify_is_whole(struct world *world)
 {
     return verify_is_serving(world) && !corruption_is_present(world) && coding_has_margin(world);
 }
-
-bool verify_has_corrupt_member(struct world *world)
-{
-    for (uint32_t id = 1; id <= world->options.nodes; id++) {
-        const struct cn_core *core = sim_node_core(process_find(world, SIM_NODE, id));
-        struct cn_chain_view view;
-        for (uint32_t chain = 0; core != NULL && chain < world->chain_count; chain++)
-            if (cn_core_view(core, chain, &view) && view.is_damaged && view.role != CN_ROLE_NONE &&
-                view.role != CN_ROLE_JOINER)
-                return true;
-    }
-    return false;
-}

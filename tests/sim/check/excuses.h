@@ -54,7 +54,6 @@
     X(STOP_AT_CORRUPT_RECORD)                                                                      \
     X(STOP_AT_UNREADABLE)                                                                          \
     X(STOP_TO_REBUILD)                                                                             \
-    X(VERIFY_PAUSE)                                                                                \
     X(CORRUPT_SNAPSHOT)                                                                            \
     X(COUNT_IN_DOUBT)                                                                              \
     X(CORRUPT_QUOTA)                                                                               \
