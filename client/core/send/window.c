@@ -194,7 +194,8 @@ bool window_wake(struct cl_core *core)
             continue;
         }
         struct op *op = CONTAINER_OF(list_first(&window->ops), struct op, window_node);
-        if (!has_room(core, op, share_of(op, window->peer)))
+        /* A GET may have ceased to take a share while it waited. */
+        if (!has_room(core, op, (struct share){window, share_of(op, window->peer).bytes}))
             continue;
         op->has_turn = true;
         op_wake(core, op);

@@ -345,7 +345,30 @@ START_TEST(overload_by_inline_values_ends_in_busy_and_the_link_stays_useful)
 }
 END_TEST
 
-SUITE_MAIN("cl_late", no_server_gets_a_request_twice_and_the_first_answer_counts,
+/* The share of a GET is the average of the latest values, and small ones take none. */
+START_TEST(gets_that_wait_for_the_window_go_on_when_the_values_become_small)
+{
+    enum { LARGE = 16, GETS = 400 };
+    static char large[BOUND_INLINE_BYTES + 1];
+    memset(large, 'x', BOUND_INLINE_BYTES);
+    struct bench *b = bench_new();
+    for (uint64_t op = 1; op <= LARGE; op++) {
+        bench_get(b, op, "cat");
+        answer_object(b, expect_sent(b, WIRE_GET), BENCH_EPOCH, large);
+    }
+    for (uint64_t op = LARGE + 1; op <= GETS; op++)
+        bench_get(b, op, "cat");
+    ck_assert_uint_lt(count_sent(b, WIRE_GET), GETS - LARGE);
+    while (count_sent(b, WIRE_GET) > 0)
+        answer(b, expect_sent(b, WIRE_GET));
+    for (uint64_t op = 1; op <= GETS; op++)
+        (void)expect_done(b, op, ERR_OK);
+    bench_free(b);
+}
+END_TEST
+
+SUITE_MAIN("cl_late", gets_that_wait_for_the_window_go_on_when_the_values_become_small,
+           no_server_gets_a_request_twice_and_the_first_answer_counts,
            a_dropped_listing_is_sent_again_at_last_and_either_answer_counts,
            a_slow_master_gives_a_session, a_slow_master_gives_the_first_map,
            a_silent_head_makes_a_client_without_masters_ask_the_nodes,
