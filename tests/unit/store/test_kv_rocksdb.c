@@ -357,8 +357,8 @@ START_TEST(reclaiming_writes_no_more_than_it_is_worth)
     ck_assert_int_eq(kv_store_write(store, batch, true, NULL, 0), ERR_OK);
     kv_batch_free(batch);
     ck_assert_int_eq(kv_store_flush(store, NULL, 0), ERR_OK);
-    uint64_t before = bytes_written();
     delete_rows(store, 0, 1);
+    uint64_t before = bytes_written();
     kv_store_reclaim(store);
     ck_assert_uint_lt(bytes_written() - before, 10 * ROW_BYTES);
     delete_rows(store, 1, ROWS / 2);
