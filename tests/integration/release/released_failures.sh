@@ -3,7 +3,7 @@
 #
 #   released_failures.sh BIN COMMIT|DIRECTORY
 set -uo pipefail
-if [ -d "$2" ]; then old=$2; else old=$("$(dirname "$0")/../../lib/released" "$2") || exit; fi
+if [ -d "$2" ]; then old=$2; else old=$("$(dirname "$0")/../../lib/released" "$2" catena catena-salvage) || exit; fi
 # shellcheck source=tests/integration/lib/daemons.sh
 . "$(dirname "$0")/../lib/daemons.sh"
 # shellcheck source=tests/integration/lib/local_cluster.sh
