@@ -54,6 +54,7 @@ struct disk {
     char limit_path[PATH_MAX];
     uint64_t sized_bytes; /* the disk's size at the store's start; 0 if it had a limit then */
     _Atomic uint64_t reserve_bytes;
+    _Atomic uint64_t tried_bytes; /* the largest file that was preallocated only as a probe */
 
     pthread_mutex_t probing; /* taken before `counting` */
     uint64_t recheck_us;
@@ -333,19 +334,36 @@ bool kv_space_is_oversized(void)
     return false;
 }
 
+/* btrfs writes a page into reserved space only once, and its next version far away. An append
+ * changes the last page, so each would cost two seeks, and as many at every later read. */
+static bool suits_preallocation(int fd)
+{
+    struct statfs system;
+    return fstatfs(fd, &system) != 0 || (uint32_t)system.f_type != BTRFS_SUPER_MAGIC;
+}
+
+/* The first file of a size is allocated on any file system, to find a quota that is smaller. A file
+ * that had grown to most of a quota could never be collected. */
+static bool is_first_of_size(const char *directory, uint64_t bytes)
+{
+    struct disk *disk = disk_of(directory);
+    if (disk == NULL || bytes <= disk->tried_bytes)
+        return false;
+    disk->tried_bytes = bytes;
+    return true;
+}
+
 /* Not posix_fallocate, which writes every block where the file system cannot allocate. */
 void kv_space_preallocate(const char *directory, int fd, uint64_t bytes)
 {
-    /* btrfs writes a page into reserved space only once, and its next version far away. An append
-     * changes the last page, so each would cost two seeks, and as many at every later read. */
-    struct statfs system;
-    if (fstatfs(fd, &system) == 0 && (uint32_t)system.f_type == BTRFS_SUPER_MAGIC)
-        return;
     if (bytes == 0 || kv_space_free_bytes(directory) / PREALLOCATE_FREE_TIMES < bytes)
         return;
+    bool is_kept = suits_preallocation(fd);
+    if (!is_kept && !is_first_of_size(directory, bytes))
+        return;
     int number = allocate(fd, bytes);
-    if (number != 0)
-        (void)!ftruncate(fd, 0); /* what it got before it failed */
+    if (number != 0 || !is_kept)
+        (void)!ftruncate(fd, 0); /* a failed call may have got a part */
     if (err_of_errno(number) == ERR_NO_SPACE)
         kv_space_refused(directory);
 }

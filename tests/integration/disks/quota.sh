@@ -102,6 +102,8 @@ fi
 fill $((quota_mib / 4))
 stayed_up
 check_batches full
+# The quota is smaller than a segment for the whole disk. One that took much of it could never be collected.
+[ "$kind" = snapshot ] || [ -z "$(find "$disk" -name '*.seg' -size +8M)" ] || complain "a segment is too large for the quota"
 
 if [ "$kind" = snapshot ]; then
     "$catena" snapshot create full kept >/dev/null || die "snapshot create"
