@@ -352,68 +352,61 @@ uint64_t window_progress_us(const struct request *request)
     return is_in_line ? u64_max(since_us, window->moved_us) : since_us;
 }
 
-static bool excuses_answer(const struct cl_core *core, struct op *op)
+static uint32_t awaited_target(const struct cl_core *core, const struct op *op)
 {
-    const struct request *newest = op_newest_request(op);
-    if (newest == NULL)
-        return false;
-    uint64_t since_us = window_progress_us(newest);
-    if (since_us == newest->sent_us || since_us + op->patience_us <= core->now_us)
-        return false;
-    op->in.deadline_us = since_us + op->patience_us;
-    return true;
+    return op->state == OP_WAIT_ORDER ? route_target(core, op) : op->target;
 }
 
-static bool excuses_turn(const struct cl_core *core, struct op *op)
+/* When the queue in which the operation waits has last moved. 0: never. */
+static uint64_t queue_moved_us(const struct cl_core *core, const struct op *op)
 {
-    bool is_behind = op->state == OP_WAIT_ORDER; /* the one before it has a limit */
-    uint32_t target = is_behind ? route_target(core, op) : op->target;
-    struct peer *peer = peer_find(core, target);
+    if (op->state == OP_WAIT_ANSWER) {
+        const struct request *newest = op_newest_request(op);
+        uint64_t moved_us = newest == NULL ? 0 : window_progress_us(newest);
+        return newest == NULL || moved_us == newest->sent_us ? 0 : moved_us;
+    }
+    struct peer *peer = peer_find(core, awaited_target(core, op));
     const struct window *window = peer == NULL ? NULL : share_of(op, peer).window;
-    uint64_t since_us = window == NULL ? 0 : progress_us(window);
-    if (since_us == 0 || since_us + op->patience_us <= core->now_us) {
-        char name[BOUND_ADDRESS_BYTES + 64];
-        op_note_reason(op, ERR_TIMEOUT, "%s has not answered within that time",
-                       peer_describe(core, target, name, sizeof name));
-        return false;
-    }
-    if (!is_chunk(op)) {
-        note_overload(core, op, peer);
-        return false;
-    }
-    op->in.deadline_us = since_us + op->patience_us;
-    op->has_waited = true;
-    return true;
+    return window == NULL ? 0 : progress_us(window);
 }
 
 /* The link to a head can be fast, as on the same host, while that head's link to its successor is
- * full. This client's other links are the only sign of that. */
-static bool excuses_upload(const struct cl_core *core, struct op *op)
+ * full. This client's other links are the only sign of that, so they count for an upload. */
+static uint64_t transfer_moved_us(const struct cl_core *core, const struct op *op)
 {
-    uint64_t since_us = u64_min(core->slow_link_us, op->submitted_us + CL_SLOW_LINK_US);
-    if ((op->in.kind != CL_OP_STAGE && !is_commit(op)) || since_us == 0 ||
-        since_us + op->patience_us <= core->now_us)
-        return false;
-    op->in.deadline_us = since_us + op->patience_us;
-    return true;
+    uint64_t link_us = u64_min(core->slow_link_us, op->submitted_us + CL_SLOW_LINK_US);
+    bool is_upload = op->in.kind == CL_OP_STAGE || is_commit(op);
+    return u64_max(queue_moved_us(core, op), is_upload ? link_us : 0);
 }
 
-/* R181. The chunk has a deadline of its own, which was looked at first. */
-static bool excuses_commit(const struct cl_core *core, struct op *op)
+static void note_why_unsent(const struct cl_core *core, struct op *op)
 {
-    const struct op *chunk = op->upload == NULL ? NULL : upload_chunk_before(op);
-    if (chunk == NULL || op->verdict != ERR_OK || chunk->in.deadline_us <= core->now_us)
-        return false;
-    op->in.deadline_us = chunk->in.deadline_us;
-    return true;
+    char name[BOUND_ADDRESS_BYTES + 64];
+    uint32_t target = awaited_target(core, op);
+    uint64_t moved_us = queue_moved_us(core, op);
+    if (moved_us != 0 && moved_us + op->patience_us > core->now_us)
+        note_overload(core, op, peer_find(core, target));
+    else
+        op_note_reason(op, ERR_TIMEOUT, "%s has not answered within that time",
+                       peer_describe(core, target, name, sizeof name));
 }
 
 bool window_excuses(struct cl_core *core, struct op *op)
 {
-    if (is_commit(op) && excuses_commit(core, op))
-        return true;
-    if (op->state == OP_WAIT_WINDOW || op->state == OP_WAIT_ORDER)
-        return excuses_turn(core, op) || excuses_upload(core, op);
-    return op->state == OP_WAIT_ANSWER && (is_chunk(op) || is_commit(op)) &&
-           (excuses_answer(core, op) || excuses_upload(core, op));
+    /* R181. The chunk has a deadline of its own, which was looked at first. */
+    const struct op *chunk = is_commit(op) && op->upload != NULL ? upload_chunk_before(op) : NULL;
+    uint64_t deadline_us = chunk != NULL && op->verdict == ERR_OK ? chunk->in.deadline_us : 0;
+    bool is_unsent = op->state == OP_WAIT_WINDOW || op->state == OP_WAIT_ORDER;
+    bool is_queued = (is_chunk(op) || is_commit(op)) && (is_unsent || op->state == OP_WAIT_ANSWER);
+    uint64_t moved_us = is_queued ? transfer_moved_us(core, op) : 0;
+    if (moved_us != 0)
+        deadline_us = u64_max(deadline_us, moved_us + op->patience_us);
+    if (deadline_us <= core->now_us) {
+        if (is_unsent)
+            note_why_unsent(core, op);
+        return false;
+    }
+    op->in.deadline_us = deadline_us;
+    op->has_waited = op->has_waited || (is_unsent && is_chunk(op));
+    return true;
 }
