@@ -482,7 +482,7 @@ uint64_t cn_core_deadline_us(const struct cn_core *core)
         return core->now_us;
     uint64_t deadline = u64_min(CN_HEARTBEAT(core)->next_beat_us, core->next_idle_us);
     deadline = u64_min(deadline, cn_jobs_due_us(core));
-    if (CN_BATCHES(core)->stores_count < CN_STORES_MAX)
+    if (cn_has_batch_slot(core))
         deadline = u64_min(deadline, cn_stored_map_due_us(core));
     if (CN_QUOTAS(core)->waits_count > 0)
         deadline = u64_min(deadline, cn_quota_waits_due_us(core));

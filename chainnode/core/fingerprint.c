@@ -112,7 +112,7 @@ static uint64_t mix_source(uint64_t hash, const struct cn_source *source)
                          flag(source->is_bulk_durable, 2) | flag(source->is_handover, 3) |
                          flag(source->is_synced, 4) | 32 | flag(source->is_full, 6) |
                          flag(source->is_comparing, 7) | flag(source->is_echoed, 8) |
-                         flag(source->only_deletes, 9));
+                         flag(source->only_deletes, 9) | flag(source->is_disk_bound, 10));
 }
 
 static uint64_t mix_target(uint64_t hash, const struct cn_target *target)

@@ -112,7 +112,7 @@ uint64_t cn_jobs_due_us(const struct cn_core *core)
 {
     uint64_t first_us = UINT64_MAX;
     FOR_EACH_JOB (job) {
-        if (is_due_to_write(job) && CN_BATCHES(core)->stores_count == CN_STORES_MAX)
+        if (is_due_to_write(job) && !cn_has_batch_slot(core))
             continue;
         uint64_t due_us = job->due_us(core);
         first_us = due_us < first_us ? due_us : first_us;

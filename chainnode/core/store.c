@@ -202,7 +202,7 @@ static bool is_work_waiting(const struct cn_core *core)
 
 static void emit_batch(struct cn_core *core)
 {
-    if (CN_BATCHES(core)->stores_count == CN_STORES_MAX || !is_work_waiting(core))
+    if (!cn_has_batch_slot(core) || !is_work_waiting(core))
         return;
     struct cn_store *store = &CN_BATCHES(core)->stores[CN_BATCHES(core)->stores_count];
     store->token = ++core->next_token;

@@ -4,7 +4,10 @@
 
 #include "chainnode/core/split/structs.h"
 
-enum { CN_STORES_MAX = 2 }; /* batches in flight: more only makes groups smaller */
+enum {
+    CN_STORES_MAX = 2,       /* batches in flight: more only makes groups smaller */
+    CN_SLOW_DISK_US = 30000, /* a disk with a longer disk wait (R194) has one batch in flight */
+};
 
 struct cn_store_chain {
     struct cn_chain *chain;
@@ -39,5 +42,13 @@ struct cn_core_reports {
     struct cn_batches batches;
 };
 #define CN_BATCHES(core) (&CN_CORE_FLOOR(reports, core)->batches)
+
+/* A second batch keeps a fast disk busy while the first is reported. But what arrives after it has
+ * to wait for a third commit, which costs a slow disk more than that pause (D226). */
+static inline bool cn_has_batch_slot(const struct cn_core *core)
+{
+    uint32_t slots = core->disk_wait_us > CN_SLOW_DISK_US ? 1 : CN_STORES_MAX;
+    return CN_BATCHES(core)->stores_count < slots;
+}
 
 #endif

@@ -295,12 +295,17 @@ static bool takes_ranges(const struct cn_source *source)
     return source->only_deletes ? source->is_comparing : !source->is_full;
 }
 
+static bool has_window_room(const struct cn_source *source)
+{
+    uint64_t ranges = source->is_disk_bound ? CN_SYNC_WINDOW : CN_SYNC_WINDOW_USUAL;
+    return source->next_number - 1 - source->acked_number < ranges;
+}
+
 bool cn_source_is_reading(const struct cn_chain *chain)
 {
     const struct cn_source *source = &chain->source;
     return source->is_accepted && !source->is_all_sent && takes_ranges(source) &&
-           reads_settled_records(chain) &&
-           source->next_number - 1 - source->acked_number < CN_SYNC_WINDOW;
+           reads_settled_records(chain) && has_window_room(source);
 }
 
 /* Where the range at `index` ends. */
@@ -450,7 +455,7 @@ static void cn_source_pump(struct cn_core *core, struct cn_chain *chain)
     struct cn_source *source = &chain->source;
     for (unsigned i = 0; i < READS_AT_ONCE; i++) {
         if (!source->is_accepted || source->is_all_sent || core->is_dead || !takes_ranges(source) ||
-            source->next_number - 1 - source->acked_number >= CN_SYNC_WINDOW)
+            !has_window_room(source))
             return;
         if (reads_settled_records(chain) && chain->apply_emitted != chain->settled.lsn)
             return; /* reads may or may not see what is under way: no sum fits */
@@ -611,6 +616,7 @@ void cn_recv_sync_ack(struct cn_core *core, const struct cn_event *event)
         send_difference(core, chain, ack->differs, buf_slice(event->message->payload));
     if (ack->number > source->acked_number) {
         cn_pace_acked(core, chain);
+        source->is_disk_bound = ack->number > source->acked_number + 1;
         source->acked_number = ack->number;
         source->range_us = core->now_us;
     }

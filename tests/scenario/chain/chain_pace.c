@@ -134,7 +134,7 @@ static bool hold_at_chunks(struct world *world, const struct world_message *mess
 
 START_TEST(chunks_that_arrive_during_a_commit_share_the_next_one)
 {
-    enum { CHUNKS = 12, CHUNK_BYTES = 300000, WINDOW = 4 };
+    enum { CHUNKS = 24, CHUNK_BYTES = 300000, FIRST_WINDOW = 4 };
     static char chunk[CHUNK_BYTES + 1];
     struct world *world = filled(0);
     memset(chunk, 'c', CHUNK_BYTES);
@@ -145,6 +145,7 @@ START_TEST(chunks_that_arrive_during_a_commit_share_the_next_one)
     world_publish(world, 0, "large", 7, CHUNKS, CHUNK_BYTES, (uint64_t)CHUNKS * CHUNK_BYTES);
     world_advance(world, 300000);
     world->nodes[2].are_stores_late = true;
+    world->nodes[2].disk_wait_us = 300000;
     first_of_chunks = 0;
     world_row_push(world, 1, "1", 2);
     world_run(world);
@@ -152,12 +153,14 @@ START_TEST(chunks_that_arrive_during_a_commit_share_the_next_one)
     world_row_push(world, 0, "1", 2);
     world_run(world);
     ck_assert_uint_ne(first_of_chunks, 0);
+    ck_assert_uint_lt(newest_range[0], first_of_chunks + FIRST_WINDOW);
     unsigned commits = 0;
     for (; newest_range[0] < first_of_chunks + CHUNKS - 1; commits++) {
         world_complete_store(world, 2);
         world_run(world);
     }
-    ck_assert_uint_lt(commits, CHUNKS - WINDOW);
+    /* The first window would take two commits for every four chunks behind it. */
+    ck_assert_uint_lt(commits, (CHUNKS - FIRST_WINDOW) / 2);
     world->nodes[2].are_stores_held = false;
     world_advance(world, 500000);
     expect_synced(world);

@@ -301,7 +301,37 @@ START_TEST(a_client_learns_the_wait_for_the_slowest_disk_of_the_chain)
 }
 END_TEST
 
-SUITE_MAIN("chain_load", a_client_learns_the_wait_for_the_slowest_disk_of_the_chain,
+/* The commit, counted from the running one, that stores the third of three writes. */
+static unsigned commit_of_third_write(uint32_t disk_wait_us)
+{
+    struct world *world = world_new(1, 1);
+    world->nodes[1].disk_wait_us = disk_wait_us;
+    world_row_push(world, 0, "1", 0);
+    world_advance(world, SECOND);
+    world->nodes[1].are_stores_held = true;
+    uint64_t request = 0;
+    for (unsigned i = 0; i < 3; i++) {
+        request = world_put(world, 0, "key", "value");
+        world_run(world);
+    }
+    unsigned commits = 0;
+    for (; world_reply(world, request) == NULL; commits++) {
+        world_complete_store(world, 1);
+        world_run(world);
+    }
+    world_free(world);
+    return commits;
+}
+
+START_TEST(a_slow_disk_stores_all_that_waits_in_its_next_commit)
+{
+    ck_assert_uint_eq(commit_of_third_write(300000), 2);
+    ck_assert_uint_eq(commit_of_third_write(2000), 3);
+}
+END_TEST
+
+SUITE_MAIN("chain_load", a_slow_disk_stores_all_that_waits_in_its_next_commit,
+           a_client_learns_the_wait_for_the_slowest_disk_of_the_chain,
            a_neighbour_that_is_not_heard_is_reported_soon, a_neighbour_that_is_heard_gets_seconds,
            a_queue_that_moves_is_waited_for_until_it_stops,
            a_resync_rests_after_a_slow_range_while_there_are_clients,
