@@ -5,16 +5,18 @@
 #include "chainnode/core/replica/group_map.h"
 #include "chainnode/core/state/effects.h"
 #include "chainnode/core/state/link.h"
+#include "chainnode/core/state/map.h"
 
 enum {
     FIRST_WAIT_US_MIN = 500000, /* the wait doubles with each try */
     FIRST_WAIT_US_MAX = 4000000,
     TRIES = 3,
     AVOID_US = 10000000, /* a holder that was late is asked last for this long */
-    GUESSES_MAX = 8,
 };
 
-enum source_state { SOURCE_UNASKED, SOURCE_ASKED, SOURCE_ANSWERED, SOURCE_AWAY };
+/* A guess that does not answer is SILENT, not AWAY: it delays the verdict (R206), but no rebuild.
+ */
+enum source_state { SOURCE_UNASKED, SOURCE_ASKED, SOURCE_ANSWERED, SOURCE_AWAY, SOURCE_SILENT };
 
 struct source {
     uint32_t node;
@@ -22,7 +24,7 @@ struct source {
     uint8_t tries;
     bool is_outgoing;
     bool is_complete;
-    bool is_guess; /* the map does not name it for the slot, so its silence means nothing */
+    bool is_guess; /* the map does not name it for the slot */
     enum source_state state;
     uint64_t asked_us; /* for the first time */
     uint64_t sent_us;  /* for the last time */
@@ -36,11 +38,11 @@ struct fetch {
     struct erasure_shape shape;
     uint8_t slot;
     uint64_t request;
-    struct source sources[(2 * BOUND_FRAGMENTS) + GUESSES_MAX]; /* asked in this order */
-    unsigned sources_count;
     struct buf *fragments[BOUND_FRAGMENTS]; /* verified, by number */
     uint32_t arrived;                       /* their slots, as a bit set */
     bool is_decoding;
+    unsigned sources_count;
+    struct source sources[]; /* asked in this order */
 };
 
 static struct fetch *find(const struct cn_core *core, uint64_t request)
@@ -114,7 +116,7 @@ static uint64_t first_wait_us(const struct cn_core *core)
 static void ask(struct cn_core *core, const struct fetch *fetch, struct source *source)
 {
     if (source->tries == TRIES) {
-        source->state = source->is_guess ? SOURCE_ANSWERED : SOURCE_AWAY;
+        source->state = source->is_guess ? SOURCE_SILENT : SOURCE_AWAY;
         return;
     }
     if (source->tries == 0)
@@ -189,6 +191,10 @@ static void advance(struct cn_core *core, struct fetch *fetch)
         if (source->state == SOURCE_AWAY)
             away |= 1u << source->slot;
         if (source->state == SOURCE_AWAY && (awaited == 0 || source->tries > 0))
+            awaited = source->node;
+        /* A peer that does not run may have been removed, so one that runs is named first. */
+        if (source->state == SOURCE_SILENT &&
+            (awaited == 0 || (away == 0 && cn_peer(core, source->node)->is_alive)))
             awaited = source->node;
         /* An outgoing holder that the masters know to be down may never return. */
         if (source->state == SOURCE_AWAY && (!source->is_outgoing || source->tries > 0))
@@ -306,30 +312,27 @@ static void add_sources(const struct cn_core *core, struct fetch *fetch,
     }
 }
 
-/* Any node may be a former holder. In a large cluster, each search asks another random sample. */
-static void add_guesses(struct cn_core *core, struct fetch *fetch,
+/* Any node may be a former holder. They are asked one at a time. */
+static void add_guesses(const struct cn_core *core, struct fetch *fetch,
                         const struct wire_group_slot *slot)
 {
-    struct source *guesses = &fetch->sources[fetch->sources_count];
-    unsigned seen = 0;
     size_t cursor = 0;
     for (const struct cn_peer *peer; (peer = map_next(&core->peers, &cursor, NULL)) != NULL;) {
-        if (!peer->is_alive || was_late(core, peer->node) || peer->node == slot->node ||
-            peer->node == slot->outgoing)
-            continue;
-        uint64_t at = seen < GUESSES_MAX ? seen : prng_below(&core->prng, seen + 1);
-        seen++;
-        if (at < GUESSES_MAX)
-            guesses[at] =
-                (struct source){.node = peer->node, .slot = fetch->slot, .is_guess = true};
+        bool may_answer = peer->is_alive && !was_late(core, peer->node);
+        if (peer->node != slot->node && peer->node != slot->outgoing)
+            fetch->sources[fetch->sources_count++] =
+                (struct source){.node = peer->node,
+                                .slot = fetch->slot,
+                                .is_guess = true,
+                                .state = may_answer ? SOURCE_UNASKED : SOURCE_SILENT};
     }
-    fetch->sources_count += seen < GUESSES_MAX ? seen : GUESSES_MAX;
 }
 
 static struct cn_stripe_fetch *begin(struct cn_core *core, const struct wire_stripe *stripe,
                                      uint8_t slot, bool is_search)
 {
-    struct fetch *fetch = mem_calloc(1, sizeof *fetch);
+    size_t sources_max = ((size_t)2 * BOUND_FRAGMENTS) + (is_search ? core->peers.count : 0);
+    struct fetch *fetch = mem_calloc(1, sizeof *fetch + (sources_max * sizeof *fetch->sources));
     fetch->stripe = *stripe;
     fetch->slot = slot;
     fetch->request = cn_request_new(core);

@@ -18,7 +18,7 @@ struct cn_stripe_fetch {
     enum err err;
     bool is_partial;       /* a holder with a complete slot has no record of the stripe */
     bool may_return;       /* after a failure: holders that are away could make up for the rest */
-    uint32_t awaited;      /* after a failure: a holder that is away, if possible a running one */
+    uint32_t awaited;      /* after a failure: a node that has not answered, if possible a holder */
     uint64_t read_bytes;   /* of all fragments that arrived */
     struct wire_stub stub; /* after a success */
     struct buf *bytes;     /* after a success: verified, and owned by the fetch */

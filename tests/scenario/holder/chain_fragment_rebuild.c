@@ -503,6 +503,26 @@ START_TEST(a_lost_fragment_is_found_on_a_former_holder_that_has_another_slot)
 }
 END_TEST
 
+START_TEST(a_stripe_is_lost_only_when_every_node_has_answered)
+{
+    const struct wire_fate_ask *ask = &group.last[WIRE_FATE_ASK].u.fate_ask;
+    for (uint32_t count = 0; count <= WORLD_SILENT_NODES_MAX; count += WORLD_SILENT_NODES_MAX) {
+        const uint32_t silent = ((1U << count) - 1) << (WORLD_NODES + 1);
+        group_begin(1);
+        group.world->silent_nodes = count;
+        group_push();
+        group_lose(0, 1);
+        group_lose(0, 2);
+        group_corrupt(0, 0);
+        for (unsigned second = 0; second < 30 && group.losses_reported == 0; second++)
+            group_wait(1);
+        ck_assert_uint_eq(group.asked_nodes & silent, silent);
+        ck_assert(ask->is_lost && (count == 0 ? ask->awaited == 0 : ask->awaited > WORLD_NODES));
+        group_end();
+    }
+}
+END_TEST
+
 START_TEST(fetches_on_a_full_link_are_not_repeated)
 {
     group_begin(1);
@@ -534,6 +554,7 @@ END_TEST
 
 SUITE_MAIN("chain_fragment_rebuild",
            a_lost_fragment_is_found_on_a_former_holder_that_has_another_slot,
+           a_stripe_is_lost_only_when_every_node_has_answered,
            a_former_holder_hands_back_what_lies_behind_a_corrupt_block,
            a_stripe_of_a_lost_history_is_handed_back_even_if_no_holder_has_it,
            a_removed_holder_hands_back_a_stripe_that_the_rebuild_skipped,

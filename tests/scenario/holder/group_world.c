@@ -73,6 +73,8 @@ static bool on_message(struct world *world, const struct world_message *entry, v
     const struct wire_message *message = &entry->message;
     PRE(message->type < ARRAY_COUNT(group.sent));
     group.sent[message->type]++;
+    if (message->type == WIRE_FRAGMENT_GET)
+        group.asked_nodes |= 1U << entry->to;
     wire_message_release(&group.last[message->type]);
     wire_message_copy(message, &group.last[message->type]);
     if (message->type == WIRE_FRAGMENT_GET && entry->to == GROUP_HEAD)
@@ -83,7 +85,7 @@ static bool on_message(struct world *world, const struct world_message *entry, v
         group.done = message->u.fragment_done.err;
     if (message->type == WIRE_FRAGMENT_LISTED)
         group.names_listed += (unsigned)buf_slice(message->payload).length / WIRE_STRIPE_NAME_BYTES;
-    return entry->to != GROUP_HEAD && !group.is_lost[message->type][entry->to];
+    return entry->to < GROUP_HEAD && !group.is_lost[message->type][entry->to];
 }
 
 static uint32_t call(uint8_t slot, const struct wire_message *message)

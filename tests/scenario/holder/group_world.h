@@ -23,6 +23,7 @@ struct group_world {
     unsigned sent[WIRE_FATE + 1];                     /* messages between nodes, by type */
     unsigned names_listed;
     unsigned losses_reported;
+    uint32_t asked_nodes;                    /* a bit for each that has got a FRAGMENT_GET */
     uint64_t listed_stripes;                 /* a bit for each whose last FATE_ASK had is_lost */
     struct wire_message last[WIRE_FATE + 1]; /* the last message of each type */
 };

@@ -420,7 +420,7 @@ void world_complete_store(struct world *world, uint32_t id)
 
 static bool may_move(struct world *world, const struct world_message *entry)
 {
-    if (world->is_link_cut[entry->from][entry->to])
+    if (entry->to <= WORLD_NODES && world->is_link_cut[entry->from][entry->to])
         return false;
     if (world->loss_in != 0 && prng_once_in(&world->prng, world->loss_in))
         return false;
@@ -452,7 +452,8 @@ bool world_step_message(struct world *world)
     size_t at = 0;
     if (world->is_shuffled && world->queue_count > 1)
         at = (size_t)prng_below(&world->prng, world->queue_count > 8 ? 8 : world->queue_count);
-    while (at < world->queue_count && world->nodes[world->queue[at].to].is_paused)
+    while (at < world->queue_count && world->queue[at].to <= WORLD_NODES &&
+           world->nodes[world->queue[at].to].is_paused)
         at++;
     if (at >= world->queue_count)
         return false;
@@ -634,7 +635,7 @@ void world_push(struct world *world, uint32_t id)
     for (uint32_t chain = 0; chain < world->chains; chain++)
         if (world->rows[chain].epoch != 0)
             fill_row(world, chain, &rows[rows_count++]);
-    struct wire_node_info nodes[WORLD_NODES];
+    struct wire_node_info nodes[WORLD_NODES + WORLD_SILENT_NODES_MAX];
     uint32_t nodes_count = 0;
     for (uint32_t i = 1; i <= WORLD_NODES; i++)
         if (world->nodes[i].id != 0)
@@ -646,6 +647,11 @@ void world_push(struct world *world, uint32_t id)
                 .state = world->tells_deaths && world->nodes[i].core == NULL ? WIRE_NODE_DOWN
                                                                              : WIRE_NODE_ALIVE,
             };
+    for (uint32_t i = 1; i <= world->silent_nodes; i++)
+        nodes[nodes_count++] = (struct wire_node_info){.node = WORLD_NODES + i,
+                                                       .incarnation = 1,
+                                                       .address = slice_of_text("127.0.0.1:1"),
+                                                       .state = WIRE_NODE_ALIVE};
     struct wire_bucket_info bucket = {
         .bucket = WORLD_BUCKET,
         .name = slice_of_text("bucket"),

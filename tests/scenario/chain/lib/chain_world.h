@@ -14,6 +14,7 @@
 
 enum {
     WORLD_NODES = 6, /* numbered from 1 */
+    WORLD_SILENT_NODES_MAX = 12,
     WORLD_CHAINS = 8,
     WORLD_STORES = 8,
     WORLD_STRIPES_LISTED = 8,
@@ -130,8 +131,9 @@ struct world {
     struct wire_coding_policy coding;      /* of the bucket */
     struct wire_bucket_info second_bucket; /* all zero: there is none */
     bool are_leases_off;
-    bool tells_deaths; /* maps say that nodes which do not run are down */
-    bool any_replica;  /* every row says that members above the tail read too (R17) */
+    bool tells_deaths;     /* maps say that nodes which do not run are down */
+    uint32_t silent_nodes; /* maps list so many more live nodes, which only the filter hears of */
+    bool any_replica;      /* every row says that members above the tail read too (R17) */
     uint64_t lease_us;
     uint64_t repair_rate;
     uint64_t coding_rate;
