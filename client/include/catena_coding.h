@@ -133,7 +133,7 @@ struct catena_coding {
     bool is_known;        /* false: not all chains have reported, so these sizes may be too low */
     uint32_t groups_total;
     uint32_t groups_degraded;           /* have data and a margin below m */
-    uint32_t groups_unreadable;         /* those of them with a margin below 0 */
+    uint32_t groups_unreadable;         /* those of them with unreadable objects */
     int32_t margin;                     /* the smallest; meaningless if groups_total is 0 */
     uint32_t slots_rebuilding;          /* moves included */
     uint64_t rebuild_bytes;             /* left to rebuild or to move, estimated */

@@ -260,6 +260,23 @@ enum view_repair view_repair(const struct catena_cluster *cluster, uint32_t node
     return VIEW_COPYING;
 }
 
+bool view_is_displaced(const struct catena_cluster *cluster, uint32_t node, uint32_t chain_id)
+{
+    if (chain_id >= cluster->chain_count)
+        return false;
+    const struct catena_chain *chain = &cluster->chains[chain_id];
+    for (size_t i = 0; i < chain->member_count; i++)
+        if (chain->members[i].node == node)
+            return false;
+    bool is_any_down = false;
+    for (size_t i = 0; i < cluster->node_count; i++)
+        is_any_down = is_any_down || !view_node_is_alive(&cluster->nodes[i]);
+    for (size_t i = 0; i < cluster->trouble_count && is_any_down; i++)
+        if (cluster->troubles[i].chain == chain_id && cluster->trouble_until_ms[i] > 0)
+            return true;
+    return view_has_joiner(chain) && chain->member_count == chain->replicas;
+}
+
 uint64_t view_scrub_seconds_left(const struct catena_scrub *scrub)
 {
     return scrub->bytes_per_second == 0 || scrub->bytes < scrub->bytes_done

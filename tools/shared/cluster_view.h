@@ -64,6 +64,9 @@ enum view_repair {
 };
 enum view_repair view_repair(const struct catena_cluster *cluster, uint32_t node,
                              const struct catena_damage *damage);
+/* The chain's last vacancy goes to another node, which joins or is down and awaited. So this node's
+ * stale replica is neither repaired nor deleted for now. */
+bool view_is_displaced(const struct catena_cluster *cluster, uint32_t node, uint32_t chain_id);
 const struct catena_scrub *view_scrub(const struct catena_cluster *cluster, uint32_t node);
 uint64_t view_scrub_seconds_left(const struct catena_scrub *scrub);
 

@@ -18,12 +18,22 @@ static bool is_stuck(const struct cm_core *core, const struct cm_coding_progress
     return core->now_us >= progress->advanced_us + CM_JOB_STUCK_US;
 }
 
+/* Without margin, a stripe can be decoded only if every holder that runs has its fragment. */
+static bool is_unreadable(const struct cm_group_facts *facts)
+{
+    bool has_gap = false;
+    for (uint32_t i = 0; i < cm_shape_width(facts->group->shape); i++)
+        has_gap = has_gap || (facts->slots[i].source != NULL && !facts->slots[i].is_available);
+    return facts->has_data &&
+           (facts->margin < 0 || (has_gap && facts->sources == facts->group->shape.k));
+}
+
 static void count_group(const struct cm_core *core, const struct cm_group_book *book,
                         struct wire_coding_status *status)
 {
     const struct cm_group_facts *facts = &book->facts;
     status->groups_degraded += facts->has_data && facts->margin < facts->group->shape.m;
-    status->groups_unreadable += facts->has_data && facts->margin < 0;
+    status->groups_unreadable += is_unreadable(facts);
     status->jobs_stuck += is_stuck(core, &book->rebuild);
     for (uint32_t i = 0; i < cm_shape_width(facts->group->shape); i++) {
         bool is_complete = facts->group->slots[i].is_complete;
@@ -160,20 +170,6 @@ static uint64_t find_unknown_group(const struct cm_core *core)
     return 0;
 }
 
-/* The holders that run can decode a stripe only if all of them have its fragment, and one does not.
- */
-static bool has_gap_without_margin(const struct cm_coding *coding)
-{
-    for (uint32_t i = 0; i < coding->group_count; i++) {
-        const struct cm_group_facts *facts = &coding->by_margin[i]->facts;
-        for (uint32_t j = 0; j < cm_shape_width(facts->group->shape); j++)
-            if (facts->sources == facts->group->shape.k && facts->slots[j].source != NULL &&
-                !facts->slots[j].is_available)
-                return true;
-    }
-    return false;
-}
-
 void cm_coding_print_margins(const struct cm_core *core, struct text *text)
 {
     if (!is_in_use(core))
@@ -186,12 +182,11 @@ void cm_coding_print_margins(const struct cm_core *core, struct text *text)
                     "Objects are coded in group %llu, which the masters do not have: start any "
                     "nodes that a restore left out, and see catena admin damaged. ",
                     (unsigned long long)unknown);
-    if (status.groups_unreadable > 0) {
-        print_unreadable(&coding->by_margin[0]->facts, status.groups_unreadable, text);
-    } else if (has_gap_without_margin(coding)) {
-        text_append(text,
-                    "A coding group without margin has corrupt or missing fragments, so objects "
-                    "may be unreadable: catena admin damaged lists them. ");
+    for (uint32_t i = 0; i < coding->group_count; i++) {
+        if (!is_unreadable(&coding->by_margin[i]->facts))
+            continue;
+        print_unreadable(&coding->by_margin[i]->facts, status.groups_unreadable, text);
+        break;
     }
     if (status.groups_degraded > status.groups_unreadable && coding->slots_homeless > 0)
         print_degraded(&status,

@@ -209,6 +209,31 @@ START_TEST(damage_of_a_node_that_stays_out_of_its_chain_ends_the_wait_unrepaired
 }
 END_TEST
 
+START_TEST(a_stale_replica_whose_place_is_taken_is_not_awaited)
+{
+    struct catena_trouble trouble = {0};
+    uint64_t until_ms = MINUTE_MS;
+    for (int is_awaited = 0; is_awaited < 2; is_awaited++) {
+        make_cluster();
+        order();
+        ck_assert(!is_done_after(1));
+        end_pass();
+        report((struct catena_damage){.found_ms = BEGUN_MS});
+        members[1] = (struct catena_member){.node = 3, .role = "joiner"};
+        if (is_awaited) {
+            chain.member_count = 1;
+            nodes[0].state = "down";
+            cluster.troubles = &trouble;
+            cluster.trouble_until_ms = &until_ms;
+            cluster.trouble_count = 1;
+        }
+        ck_assert(!is_done_after(1));
+        ck_assert(is_done_after(MINUTE_MS / 2));
+        ck_assert_uint_eq(watch.disks[1].open, 1);
+    }
+}
+END_TEST
+
 START_TEST(older_damage_that_is_repaired_during_the_pass_counts)
 {
     make_cluster();
@@ -230,4 +255,5 @@ SUITE_MAIN("cli_scrub_watch", only_a_pass_that_began_after_the_order_makes_a_dis
            a_node_that_is_being_rebuilt_is_not_verified,
            a_member_of_a_chain_that_is_down_is_not_verified,
            damage_of_a_node_that_stays_out_of_its_chain_ends_the_wait_unrepaired,
+           a_stale_replica_whose_place_is_taken_is_not_awaited,
            older_damage_that_is_repaired_during_the_pass_counts)

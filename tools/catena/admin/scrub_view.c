@@ -80,8 +80,13 @@ static void print_one(const struct catena_cluster *cluster, const struct catena_
         else
             (void)printf("         %s in chain %" PRIu32 ", found",
                          damage->repaired_ms == 0 ? "DAMAGE" : "damage", damage->chain);
+        enum view_repair repair = view_repair(cluster, scrub->node, damage);
         (void)printf(" %s: %s -- %s\n", show_time(damage->found_ms, time), damage->text,
-                     view_repair_text(view_repair(cluster, scrub->node, damage), damage));
+                     repair == VIEW_COPYING &&
+                             view_is_displaced(cluster, scrub->node, damage->chain)
+                         ? "a stale replica, which serves no client; it is resynced or deleted "
+                           "once the chain is fully replicated"
+                         : view_repair_text(repair, damage));
     }
     if (scrub->damaged > scrub->damage_count)
         (void)printf("         %" PRIu32

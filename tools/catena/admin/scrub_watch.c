@@ -15,7 +15,7 @@ enum {
 };
 
 /* What a disk's verdict waits for, from least to most. */
-enum wait { WAIT_NONE, WAIT_HOPEFUL, WAIT_MOVING };
+enum wait { WAIT_NONE, WAIT_BRIEF, WAIT_HOPEFUL, WAIT_MOVING };
 
 static const struct catena_fragment_scrub *fragments_of(const struct catena_cluster *cluster,
                                                         const struct catena_scrub *scrub)
@@ -65,12 +65,14 @@ static bool has_loss(const struct catena_cluster *cluster, uint32_t chain)
 }
 
 static enum wait wait_for_repair(const struct catena_cluster *cluster, enum view_repair repair,
-                                 uint32_t chain)
+                                 uint32_t node, uint32_t chain)
 {
     if (repair == VIEW_WAITING || repair == VIEW_FETCHING)
         return WAIT_HOPEFUL;
     if (repair != VIEW_COPYING || has_loss(cluster, chain))
         return WAIT_NONE;
+    if (view_is_displaced(cluster, node, chain))
+        return WAIT_BRIEF; /* the joiner may still give way to it (R199) */
     /* Without a joiner, the replica may stay as it is for long: its disk may be too slow. */
     return view_has_joiner(&cluster->chains[chain]) ? WAIT_MOVING : WAIT_HOPEFUL;
 }
@@ -84,7 +86,7 @@ static enum wait count_damages(const struct catena_cluster *cluster,
     for (size_t i = 0; i < scrub->damage_count; i++) {
         const struct catena_damage *damage = &scrub->damages[i];
         enum view_repair repair = view_repair(cluster, scrub->node, damage);
-        enum wait wait = wait_for_repair(cluster, repair, damage->chain);
+        enum wait wait = wait_for_repair(cluster, repair, scrub->node, damage->chain);
         most = wait > most ? wait : most;
         listed += damage->repaired_ms == 0 && !damage->is_unverified;
         if (has_ended && damage->repaired_ms >= scrub->last_begun_ms) {
@@ -133,7 +135,7 @@ static enum wait count_fragments(const struct catena_cluster *cluster,
     disk->open_fragments = now->lacking;
     bool may_change =
         !disk->is_audited || (now->lacking > 0 && !lacks_sources(cluster, scrub->node));
-    return may_change && cluster->coding->groups_unreadable == 0 ? WAIT_HOPEFUL : WAIT_NONE;
+    return may_change && cluster->coding->margin >= 0 ? WAIT_HOPEFUL : WAIT_NONE;
 }
 
 /* ---- gaps ---- */
@@ -226,5 +228,6 @@ bool scrub_watch_look(struct scrub_watch *watch, const struct catena_cluster *cl
     }
     if (most == WAIT_MOVING)
         watch->moved_ms = now_ms;
-    return most == WAIT_NONE || now_ms >= watch->moved_ms + REPAIR_BEGINS_MS;
+    return most == WAIT_NONE ||
+           now_ms >= watch->moved_ms + (most == WAIT_BRIEF ? SCRUB_PASSES_MS : REPAIR_BEGINS_MS);
 }

@@ -225,6 +225,21 @@ START_TEST(missing_fragments_fail_the_health_check)
 }
 END_TEST
 
+START_TEST(a_corrupt_fragment_makes_a_group_without_margin_unreadable)
+{
+    start_coded("abcdef", "4+2");
+    lose(5);
+    lose(6);
+    run_s(3);
+    ck_assert(margin() == 0 && coding()->groups_unreadable == 0);
+    holders[2].lacking = 1;
+    run_s(1);
+    ck_assert(margin() == 0 && coding()->groups_unreadable == 16);
+    expect(alarms(), "To bring them back, start node(s) ");
+    world_release(&world);
+}
+END_TEST
+
 START_TEST(a_backlog_or_rebuild_that_stands_still_is_stuck)
 {
     start_coded("abcd", "2+1");
@@ -273,5 +288,6 @@ SUITE_MAIN("cm_coding_policy", no_refusal_is_final_while_a_new_node_has_not_name
            off_needs_room_for_the_replicas, a_node_that_has_just_registered_is_not_another_host,
            a_drain_respects_a_policy_that_has_no_groups_yet,
            drain_and_maintenance_leave_enough_holders, missing_fragments_fail_the_health_check,
+           a_corrupt_fragment_makes_a_group_without_margin_unreadable,
            a_backlog_or_rebuild_that_stands_still_is_stuck,
            simultaneous_requests_cannot_spend_the_same_margin)
