@@ -2,6 +2,7 @@
 
 #include "base/bytes.h"
 #include "base/text.h"
+#include "chainnode/core/format/chunk_record.h"
 #include "chainnode/core/format/disk_chains.h"
 #include "chainnode/core/format/fragment_record.h"
 #include "chainnode/core/format/gaps.h"
@@ -327,6 +328,25 @@ static enum err expire_sessions(struct replica *replica)
                  cn_key_slice(&replica->to));
 }
 
+/* R208. A chunk is listed as corrupt if only its key cannot be read. The value log has restored
+ * that key, but a resync would still send the chunk. */
+static enum err unlist_restored_chunks(struct replica *replica)
+{
+    struct kv_scan listed = cn_bad_keys_scan(&replica->kv, replica->chain, replica->chain + 1);
+    for (struct cn_chunk_name name; kv_scan_next(&listed);) {
+        if (!cn_bad_key_decode(listed.key, &name))
+            continue;
+        struct cn_key from = cn_key_chunk(name.chain, name.upload, name.index);
+        struct cn_key to = cn_key_chunk(name.chain, name.upload, name.index + 1);
+        bool is_restored = false;
+        listed.err = kv_rebuild_has_outdated(replica->recovery->rebuild, CN_FAMILY_CHUNKS,
+                                             cn_key_slice(&from), cn_key_slice(&to), &is_restored);
+        if (is_restored)
+            kv_batch_delete(replica->batch, CN_FAMILY_META, listed.key);
+    }
+    return kv_scan_end(&listed);
+}
+
 static const struct rebuild_chain *ordered(const struct recovery *recovery, uint32_t chain)
 {
     for (uint32_t i = 0; i < recovery->order_count; i++)
@@ -409,6 +429,8 @@ static enum err mark_replica(struct replica *replica)
     may_lack_writes = may_lack_writes || !has_state;
     result->incomplete_count += may_lack_writes ? 1 : 0;
     err = erase_outdated(replica);
+    if (err == ERR_OK && has_gap(replica, CN_FAMILY_CHUNKS))
+        err = unlist_restored_chunks(replica);
     if (err == ERR_OK && has_gap(replica, CN_FAMILY_SESSIONS))
         err = expire_sessions(replica);
     if (err == ERR_OK && (may_lack_writes || (order != NULL && !order->is_kept)))

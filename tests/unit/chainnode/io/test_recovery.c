@@ -10,6 +10,7 @@
 #include "base/store/rocksdb/kv_rocksdb.h"
 #include "base/system/file.h"
 #include "base/text.h"
+#include "chainnode/core/format/chunk_record.h"
 #include "chainnode/core/format/disk_chains.h"
 #include "chainnode/core/format/gaps.h"
 #include "chainnode/core/format/rows_codec.h"
@@ -693,6 +694,41 @@ START_TEST(all_sessions_of_a_replica_expire_if_some_are_lost)
 }
 END_TEST
 
+static struct cn_key listed_key(uint32_t index)
+{
+    struct cn_key key = {.length = CN_BAD_KEY_BYTES};
+    (void)cn_bad_key((struct cn_chunk_name){.index = index}, key.bytes);
+    return key;
+}
+
+static void put_listed_chunk(struct kv_batch *batch, uint32_t index, size_t bytes)
+{
+    static const uint8_t zeros[FAMILIES_EXTERNAL_BYTES_MIN];
+    struct cn_key key = cn_key_chunk(0, (struct id128){0}, index);
+    struct buf *value = buf_copy(slice_of(zeros, bytes));
+    kv_batch_put(batch, CN_FAMILY_CHUNKS, cn_key_slice(&key), slice_of(NULL, 0), value);
+    buf_unref(value);
+    put_meta(listed_key(index), true, false);
+}
+
+START_TEST(a_chunk_whose_key_is_restored_is_no_longer_listed_as_corrupt)
+{
+    set_up();
+    struct kv_batch *batch = kv_batch_new();
+    put_listed_chunk(batch, 0, FAMILIES_EXTERNAL_BYTES_MIN);
+    put_listed_chunk(batch, 1, 100); /* the value log does not have it */
+    write_and_flush(batch);
+    batch = kv_batch_new();
+    put_listed_chunk(batch, 2, FAMILIES_EXTERNAL_BYTES_MIN);
+    write_and_flush(batch);
+    lose("chunks", 0);
+    recover(REBUILD_ANYWAY);
+    ck_assert(!has(CN_FAMILY_META, listed_key(0)));
+    ck_assert(has(CN_FAMILY_META, listed_key(1)) && has(CN_FAMILY_META, listed_key(2)));
+    tear_down();
+}
+END_TEST
+
 START_TEST(an_incomplete_replica_may_have_leftovers_of_a_split_again)
 {
     set_up();
@@ -735,4 +771,5 @@ SUITE_MAIN("recovery", a_guessed_list_of_files_counts_as_far_as_the_checksums_co
            an_outdated_or_corrupt_copy_of_the_states_is_not_used,
            a_replica_whose_counts_are_lost_counts_again,
            all_sessions_of_a_replica_expire_if_some_are_lost,
+           a_chunk_whose_key_is_restored_is_no_longer_listed_as_corrupt,
            an_incomplete_replica_may_have_leftovers_of_a_split_again)
