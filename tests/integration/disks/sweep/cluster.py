@@ -57,6 +57,14 @@ class Host:
             total += sum(map(float, figures))
         return int(total)
 
+    def final_copied_bytes(self):
+        """A node publishes its metrics once a second."""
+        before, now = None, self.copied_bytes()
+        while now != before:
+            time.sleep(1.5 * slowdown())
+            before, now = now, self.copied_bytes()
+        return now
+
     def last_complaint(self):
         lines = self.recent_log().splitlines()
         errors = [line for line in lines if "level=" not in line or "level=error" in line and "event=process_" not in line]

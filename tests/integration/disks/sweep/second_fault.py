@@ -115,7 +115,10 @@ class DegradedOracle(Oracle):
         self.cluster.restart_ended()
         status, output = self.cluster.finish(self.cluster.spawn("admin", "scrub", node, "--wait"))
         self.list_damage()
-        require(status in (0, 9) or status == 8 and self.at_risk, "a survivor is not repaired", output)
+        # The other disk of its host may have restored the write floor before the node was back (R197).
+        left = re.findall("^ +DAMAGE .*", output, re.MULTILINE)
+        is_replaced = left and all("-- a stale replica" in line for line in left) and "NOT REBUILT" not in output
+        require(status in (0, 9) or status == 8 and (self.at_risk or is_replaced), "a survivor is not repaired", output)
 
     def require_ready(self):
         self.cluster.restart_ended()

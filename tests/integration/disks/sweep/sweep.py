@@ -3,6 +3,7 @@
 
 import argparse
 import hashlib
+import itertools
 import json
 import os
 import re
@@ -89,13 +90,20 @@ def thinned(names, seed):
 
 
 def sample(names, count, seed):
-    """Takes from each kind and placement in turn. A cell's chance hardly depends on which other cells exist."""
+    """Takes from each kind in turn, first with the faults and the placements that it has had least."""
     taken, ranked = Counter(), []
-    for name in shuffled(names, seed):
-        cell = Cell.named(name)
-        taken[cell.kind, cell.placement] += 1
-        ranked.append((taken[cell.kind, cell.placement], len(ranked), name))
-    return [name for _, _, name in sorted(ranked)[:count]]
+    left = [(name, Cell.named(name)) for name in shuffled(names, seed)]
+    for level in itertools.count():
+        if not left:
+            return [name for *_, name in sorted(ranked)[:count]]
+        later = []
+        for name, cell in left:
+            if taken[cell.kind, cell.placement] + taken[cell.kind, cell.fault] > level:
+                later.append((name, cell))
+                continue
+            taken.update([cell.kind, (cell.kind, cell.placement), (cell.kind, cell.fault)])
+            ranked.append((taken[cell.kind], len(ranked), name))
+        left = later
 
 
 class Sweep:
@@ -189,7 +197,8 @@ def main():
             return 0 if names else 2
         results = sweep.run(names)
         failed = sum(not report.has_passed(result) for result in results)
-        print(f"\n{report.table(results)}\n{len(results)} cells on {options.file_system}, {failed} failed")
+        minutes = sum(result.get("cpu", 0) for result in results) / 60
+        print(f"\n{report.table(results)}\n{len(results)} cells on {options.file_system}, {failed} failed, {minutes:.1f} CPU minutes")
         return 1 if failed else 0
     finally:
         sweep.close()

@@ -35,6 +35,15 @@ def daemons_run():
     return False
 
 
+def cpu_seconds():
+    """Of all that has run in this process namespace."""
+    ticks = 0
+    for stat in Path("/proc").glob("[0-9]*/stat"):
+        with contextlib.suppress(OSError):
+            ticks += sum(map(int, stat.read_text().split()[13:17]))
+    return ticks / os.sysconf("SC_CLK_TCK")
+
+
 class Deadline:
     """Its time passes more slowly while more threads want to run than there are CPUs, so that load fails no cell."""
 

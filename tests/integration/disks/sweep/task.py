@@ -16,7 +16,7 @@ from cells import LAYOUTS, Cell
 from cluster import Cluster
 from content import PLAIN, Content
 from oracle import Oracle, Wrong
-from system import Failure, daemons_run, insist, require, run
+from system import Failure, cpu_seconds, daemons_run, insist, require, run
 
 
 class Task:
@@ -73,8 +73,7 @@ class Task:
         self.result["running"] = damage.survey(cluster.hosts[0].directory)
         second_fault.end(cluster, "rebuild")
         cluster.await_health()
-        cluster.say(sorted((path.name, path.stat().st_size) for path in cluster.hosts[0].directory.rglob("*.seg")))
-        self.result["disk_bytes"] = cluster.hosts[-1].copied_bytes()
+        self.result["disk_bytes"] = cluster.hosts[-1].final_copied_bytes()
         cluster.terminate(cluster.hosts[:1])
         self.result["start"] = damage.survey(cluster.hosts[0].directory)
 
@@ -180,7 +179,7 @@ def main():
     except (Failure, Wrong) as error:
         failure = error.failure if isinstance(error, Wrong) else error
         task.result["cluster"] = [failure.reason, failure.detail]
-    print(json.dumps(task.result), flush=True)
+    print(json.dumps(task.result | {"cpu": round(cpu_seconds(), 1)}), flush=True)
     task.cluster.kill()
     for disk in task.disks:
         if os.path.ismount(disk.directory):
