@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# What is cited exists: rules, promises, cases and decisions, files and headings. The manual has short lines and tells no
-# story of how it came. Manual pages are well formed.
+# What is cited exists: rules, promises, cases and decisions, files, functions and headings. The manual has short lines
+# and tells no story of how it came. Manual pages are well formed.
 set -u
 . tests/style/sources.sh
 bad=0
@@ -57,6 +57,18 @@ while IFS=: read -r file link; do
         complain "$file: ${link%%#*} has no heading for $link"
     fi
 done < <(sources '*' | grep -v '^tests/style/' | xargs -r grep -oHIE 'docs/[a-z0-9/-]+\.md(#[a-z0-9_-]+)?' | sort -u)
+
+# A page names a function as `DIRECTORY/FILE.c:FUNCTION`. clang-format begins a definition in the first column.
+while IFS=: read -r page file name; do
+    grep -qszP "(?m)^([a-z_][^;={(\n]*[ *])?$name\([^;{]*\)\n\{" "$file" || complain "$page: $file does not define $name()"
+done < <(sources '*.md' | xargs -r grep -oHE '`\w+/[a-z0-9_/]+\.[ch]:\w+`' | tr -d '`' | sort -u)
+
+# The walk-through's other names are folders, or words of the node's core.
+walkthrough=docs/internals/walkthrough.md
+for name in $(grep -soE '`[a-z0-9_/.]+`' $walkthrough | tr -d '`' | sort -u); do
+    [ -e "$name" ] || { [[ $name != */* ]] && grep -rqsE --include='*.h' "\b${name}[;(]" chainnode/core; } ||
+        complain "$walkthrough: the source has no $name"
+done
 
 # Tables that tests write (between "begin" and "end") are as wide as they are.
 for page in $pages; do

@@ -198,6 +198,21 @@ plant docs docs/a.md "$(printf 'word %.0s' {1..30})"
 plant docs docs/a.md 'A faster way was tried.'
 plant docs docs/a.md '<<<''<<<< HEAD'
 plant docs docs/internals/decisions.md '### D1 is stated' '### D1 is stated again'
+# walks NAME: the walk-through names this. The source defines put(), and only declares and calls get().
+walks() {
+    fresh
+    mkdir -p "$tree/chainnode/core"
+    printf '%s\n' 'int get(void);' 'static int put(int a,' '               int b)' '{' '    return get();' '}' >"$tree/chainnode/core/a.c"
+    echo '    int durable;' >"$tree/chainnode/core/a.h"
+    echo "\`$1\`" >"$tree/docs/internals/walkthrough.md"
+    (cd "$tree" && tests/style/docs.sh >/dev/null 2>&1)
+}
+for name in chainnode/core/a.c:put chainnode/core durable; do
+    walks $name || { echo "docs.sh refuses $name, which exists" && bad=1; }
+done
+for name in chainnode/core/a.c:get chainnode/core/a.c:ut chainnode/core/b.c:put chainnode/io settled; do
+    ! walks $name || { echo "docs.sh does not notice that $name is gone" && bad=1; }
+done
 plant limits docs/reference/limits.md '| key | 1,024 | `BOUND_KEY_BYTES` |'
 plant format base/a.c 'int  a ;'
 plant docs docs/man/a.1 '.Dd x' '.Nonsense'
