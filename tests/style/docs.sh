@@ -80,7 +80,7 @@ for page in $pages; do
 done
 
 # Today's product in the present tense; git knows the rest.
-diary='(was|were) tried|last time|turned out|nowadays|used to be|at that time|(earlier|previous) (draft|version|build|hunt|attempt)|(version|build) before|[Ww]e (found|tried|measured|noticed|decided)'
+diary='(was|were) tried|last time|turned out|nowadays|used to be|at that time|(earlier|previous) (draft|version|build|hunt|attempt)|(version|build) before|sittings?|beside other work|[Cc]ommit [0-9a-f]{7,}|[Ww]e (found|tried|measured|noticed|decided)'
 stories=$(grep -nE "\b($diary)\b" $(grep -v CHANGELOG <<<"$pages") /dev/null)
 [ -z "$stories" ] || complain "$stories
     the manual says what is, not how it came"

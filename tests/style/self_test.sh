@@ -196,6 +196,7 @@ plant docs base/a.c '/* See docs/guides/nowhere.md. */'
 plant docs base/a.c '/* See docs/internals/protocol.md#nowhere. */'
 plant docs docs/a.md "$(printf 'word %.0s' {1..30})"
 plant docs docs/a.md 'A faster way was tried.'
+plant docs docs/a.md 'Commit 0c86541 has no scrub.'
 plant docs docs/a.md '<<<''<<<< HEAD'
 plant docs docs/internals/decisions.md '### D1 is stated' '### D1 is stated again'
 # walks NAME: the walk-through names this. The source defines put(), and only declares and calls get().

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # chaos_planted.sh BIN [PATTERN [I/N]]: the runs of chaos_planted.txt, with the programs of a planted tree: those whose line
 # matches, and of these every Nth, beginning with the Ith.
-# Each has to break the promise that its line names. Prints the rows of tools/chaos/noticed.md.
+# Each has to break the promise that its line names. Prints a table of what broke, and how soon.
 set -u
 bin=${1:?usage: chaos_planted.sh BIN [PATTERN [I/N]]}
 table=$(dirname "$0")/chaos_planted.txt
