@@ -385,6 +385,10 @@
     X(R198_NOBODY_AWAITED, "R198", "master", "a member that is away is replaced at once") \
     X(R199_LONG_COPY_STAYS, "R199", "master", "a replica that returns waits behind the copy to an empty disk") \
     X(R199_NO_PAUSE, "R199", "master", "a joiner that was cancelled is chosen again at once") \
+    X(R205_UNREAD_KEY_IS_MISSING, "R205", "chain", "a holder that cannot read a fragment's key counts as lacking it") \
+    X(R206_AWAITED_NOT_NAMED, "R206", "chain", "a stripe is reported lost although a holder is only away") \
+    X(R207_RUNNING_NODE_DONATES, "R207", "peers", "a copy of another host's disk runs while its node is alive") \
+    X(R212_FULL_NODE_CHOSEN, "R212", "master", "a full node is chosen although it has to split its stale replica first") \
     X(R112_RELEASED_EARLY, "R112", "master", "former holders are released while a slot is unavailable") \
     X(R113_RETIRED_IN_USE, "R113", "master", "a coding group that still has fragments is retired") \
     X(R114_GROUPS_FROM_BACKUP, "R114", "master", "restored masters take the coding groups from the backup") \

@@ -107,7 +107,6 @@ struct cm_core *cm_core_new(const struct cm_options *options, uint64_t seed, uin
     map_init(&core->lives);
     map_init(&core->conns);
     map_init(&core->stale_copies);
-    map_init(&core->join_pauses);
     map_init(&core->scheduler.waiters);
     core->status = mem_calloc(1, sizeof *core->status);
     core->admin = cm_admin_new();
@@ -130,7 +129,6 @@ void cm_core_free(struct cm_core *core)
     map_free_values(&core->lives);
     map_free_values(&core->conns);
     map_free_values(&core->stale_copies);
-    map_free_values(&core->join_pauses);
     mem_free(core->books);
     mem_free(core->absences);
     mem_free(core->dirty);
@@ -297,12 +295,10 @@ static void on_node(void *context, uint32_t id, bool is_registered)
     struct cm_core *core = context;
     const struct cm_node *node = cm_state_node(core->state, id);
     cm_coding_node_changed(core, id);
-    if (node == NULL) {
-        cm_absences_removed(core, id);
+    if (node == NULL)
         cm_detector_removed(core, id);
-    } else {
+    else
         cm_absences_node_changed(core, node);
-    }
     if (!core->is_leader)
         return; /* the story is told once, and not again when the log is read at a start */
     if (node == NULL) {
@@ -466,7 +462,6 @@ static void take_role(struct cm_core *core, uint64_t since_us)
     cm_stop_reset(core);
     cm_quotas_reset(core);
     map_free_values(&core->stale_copies);
-    map_free_values(&core->join_pauses);
     core->joining = (struct cm_joining){0};
     core->admin->heads_due = false;
     core->short_due = core->room_due = false;

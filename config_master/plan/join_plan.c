@@ -17,7 +17,7 @@ static bool is_urgent(const struct join_input *input)
 
 /* A full disk blocks the puts of all its chains, so a substitute stays within the limit. A former
  * member only gets back what it had, unless it has a new disk that is smaller than the others. */
-bool join_has_space(const struct join_input *input, const struct join_node *node)
+static bool has_space(const struct join_input *input, const struct join_node *node)
 {
     return node->space == JOIN_SPACE_FITS ||
            (node->is_former &&
@@ -70,7 +70,7 @@ static const struct join_node *find_best(const struct join_input *input)
     for (uint32_t i = 0; i < input->nodes_count; i++) {
         const struct join_node *node = &input->nodes[i];
         bool is_queued = is_waited_for(input, node, JOIN_BUSY) && !PLANTED(R197_BUSY_PASSED_OVER);
-        if ((node->state == JOIN_READY || is_queued) && join_has_space(input, node) &&
+        if ((node->state == JOIN_READY || is_queued) && has_space(input, node) &&
             (best == NULL || is_better(input, node, best)))
             best = node;
     }
@@ -96,7 +96,7 @@ static void find_awaited(const struct join_input *input, struct join_decision *d
 static struct join_decision fill_vacancy(const struct join_input *input)
 {
     const struct join_node *best = find_best(input);
-    struct join_decision decision = {.kind = JOIN_AWAIT, .until_us = UINT64_MAX};
+    struct join_decision decision = {.kind = JOIN_WAIT, .until_us = UINT64_MAX};
     if (best != NULL)
         decision.best = *best;
     find_awaited(input, &decision);
@@ -104,10 +104,13 @@ static struct join_decision fill_vacancy(const struct join_input *input)
         return decision;
     if (best == NULL)
         return (struct join_decision){.kind = JOIN_NOBODY};
-    if (best->state == JOIN_BUSY)
-        return (struct join_decision){
-            .kind = JOIN_QUEUE, .best = *best, .until_us = best->until_us};
-    return (struct join_decision){.kind = JOIN_START, .best = *best};
+    if (best->state == JOIN_READY)
+        return (struct join_decision){.kind = JOIN_START, .best = *best};
+    return (struct join_decision){.kind = JOIN_WAIT,
+                                  .best = *best,
+                                  .until_us = best->until_us,
+                                  .awaited = {best->node},
+                                  .awaited_count = best->is_former && !is_urgent(input)};
 }
 
 /* R199: a cancelled resync has to compare its data again, so only a large gain is worth that. */
@@ -126,7 +129,7 @@ struct join_decision join_plan(const struct join_input *input)
     if (joiner == NULL)
         return decision;
     PRE(joiner->state == JOIN_READY && joiner->copy != JOIN_COPY_NONE);
-    bool is_cancelled = !join_has_space(input, joiner) ||
+    bool is_cancelled = !has_space(input, joiner) ||
                         (decision.kind == JOIN_START && gives_way(joiner, &decision.best));
     return (struct join_decision){.kind = is_cancelled ? JOIN_CANCEL : JOIN_KEEP,
                                   .best = decision.best};

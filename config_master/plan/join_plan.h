@@ -74,8 +74,7 @@ struct join_input {
 
 enum join_kind {
     JOIN_NOBODY, /* no node can take a replica */
-    JOIN_AWAIT,  /* former members that are away keep all vacancies; `best` would join otherwise */
-    JOIN_QUEUE,  /* the chain waits for `best`, which is busy */
+    JOIN_WAIT,   /* for `best`, which is busy, or for former members that keep all vacancies */
     JOIN_START,  /* `best` joins */
     JOIN_KEEP,   /* the joiner goes on */
     JOIN_CANCEL, /* the joiner gives way to `best`, or has no space */
@@ -83,16 +82,13 @@ enum join_kind {
 
 struct join_decision {
     enum join_kind kind;
-    struct join_node best; /* node 0: there is none */
-    uint64_t until_us;     /* AWAIT and QUEUE: the first of the waits ends then */
-    /* AWAIT: the former members, in the order of the table. */
+    struct join_node best; /* who joins, now or after the wait; node 0: there is none */
+    uint64_t until_us;     /* WAIT: the first of the waits ends then */
+    /* WAIT: the former members that a chain waits for while it takes writes (R198). */
     uint32_t awaited[BOUND_CHAIN_MEMBERS];
     uint32_t awaited_count;
 };
 
 struct join_decision join_plan(const struct join_input *input);
-
-/* R157: false if the chain stays under-replicated rather than fill this node's disk. */
-bool join_has_space(const struct join_input *input, const struct join_node *node);
 
 #endif

@@ -1,5 +1,6 @@
 #include "chainnode/core/fragment/fetch.h"
 
+#include "base/planted.h"
 #include "chainnode/core/format/work.h"
 #include "chainnode/core/fragment/send.h"
 #include "chainnode/core/replica/group_map.h"
@@ -200,7 +201,7 @@ static void advance(struct cn_core *core, struct fetch *fetch)
         if (source->state == SOURCE_AWAY && (!source->is_outgoing || source->tries > 0))
             is_any_away = true;
     }
-    fetch->result.awaited = awaited;
+    fetch->result.awaited = PLANTED(R206_AWAITED_NOT_NAMED) ? 0 : awaited;
     fetch->result.may_return = __builtin_popcount(fetch->arrived | away) >= fetch->shape.data;
     if (due_us == UINT64_MAX)
         finish(fetch, is_any_away ? ERR_UNREACHABLE : ERR_NOT_FOUND, NULL);
@@ -257,7 +258,8 @@ void cn_recv_fragment(struct cn_core *core, const struct cn_event *event)
     if (source == NULL || answer->err == ERR_BUSY || answer->err == ERR_SHORTAGE)
         return;
     /* R205: a holder that cannot read its index may still have the fragment. */
-    source->state = answer->err == ERR_NOT_READY ? SOURCE_AWAY : SOURCE_ANSWERED;
+    bool is_away = answer->err == ERR_NOT_READY && !PLANTED(R205_UNREAD_KEY_IS_MISSING);
+    source->state = is_away ? SOURCE_AWAY : SOURCE_ANSWERED;
     if (answer->err == ERR_OK) {
         CN_FRAGMENT_STATE(core)->latency_us =
             ((7 * CN_FRAGMENT_STATE(core)->latency_us) + core->now_us - source->asked_us) / 8;

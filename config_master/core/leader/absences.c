@@ -5,6 +5,7 @@
 #include "base/features.h"
 #include "base/generic/u64.h"
 #include "base/planted.h"
+#include "config_master/core/leader/books.h"
 #include "config_master/core/leader/context.h"
 #include "config_master/core/leader/effects.h"
 #include "config_master/core/leader/live.h"
@@ -17,8 +18,7 @@
 /* The nodes of a host that go down within this time have left together. */
 enum { TOGETHER_US = 60000000 };
 
-/* A member of a chain, and when this master saw it leave; 0: it is there. Node 0: it left before
- * this master started. */
+/* A member of a chain, and when this master saw it leave; 0: it is there. */
 struct place {
     struct wire_member member;
     uint64_t left_us;
@@ -27,6 +27,7 @@ struct place {
 struct cm_absences {
     struct place places[BOUND_CHAIN_MEMBERS];
     uint32_t count;
+    bool is_guessed; /* the chain has been under-replicated since this master started */
 };
 
 uint64_t cm_replace_after_us(const struct cm_core *core)
@@ -57,6 +58,7 @@ static void note_row(struct cm_core *core, const struct plan_row *row)
     const struct cm_absences before = *absences;
     bool is_whole = row->members_count >= row->replicas;
     absences->count = 0;
+    absences->is_guessed = before.is_guessed && !is_whole;
     for (uint32_t i = 0; i < row->members_count; i++)
         add_place(absences, (struct place){.member = row->members[i]});
     for (uint32_t i = 0; i < before.count; i++) {
@@ -75,6 +77,30 @@ void cm_absences_node_changed(struct cm_core *core, const struct cm_node *node)
         live->down_us = core->now_us;
 }
 
+/* Who left before this master started is not written down. It may be any node for which the chain
+ * is listed as retired (R146), on its present disk or a replaced one. Below that feature level, it
+ * may be any node that is down and has left some chain. The joiner is on no list. */
+static void guess_places(struct cm_core *core, const struct plan_row *row)
+{
+    const struct cm_state *state = core->state;
+    const struct wire_retired name = {.kind = WIRE_RETIRED_REPLICA, .subject = row->chain};
+    core->absences[row->chain].is_guessed = true;
+    for (uint32_t i = 0; i < state->node_count; i++) {
+        const struct cm_node *node = state->nodes[i];
+        bool has_copy = state->features >= FEATURES_RETIRED
+                            ? cm_retired_find(cm_retired_disk(state, node), &name) != NULL
+                            : node->fence_version != 0 && node->state != WIRE_NODE_ALIVE;
+        bool is_former = has_copy || node->id == row->joiner.node;
+        for (uint32_t k = 0; k < state->retired_copies.count && !is_former; k++) {
+            const struct cm_retired_disk *disk = &state->retired_copies.disks[k];
+            is_former = disk->node == node->id && cm_retired_find(disk, &name) != NULL;
+        }
+        if (is_former && !cm_row_has_node(row, node->id))
+            add_place(&core->absences[row->chain],
+                      (struct place){{node->id, has_copy ? node->incarnation : 0}, core->now_us});
+    }
+}
+
 void cm_absences_reset(struct cm_core *core, bool is_founding)
 {
     for (uint32_t i = 0; i < core->state->node_count && !is_founding; i++)
@@ -85,9 +111,8 @@ void cm_absences_reset(struct cm_core *core, bool is_founding)
     for (uint32_t i = 0; i < core->absence_count; i++) {
         const struct plan_row *row = &core->state->chains[i].active;
         note_row(core, row);
-        /* Who left before is not written down. */
         if (row->members_count < row->replicas && !is_founding)
-            add_place(&core->absences[i], (struct place){.left_us = core->now_us});
+            guess_places(core, row);
     }
 }
 
@@ -106,18 +131,6 @@ void cm_absences_row_changed(struct cm_core *core, uint32_t chain)
 {
     PRE(core->absence_count == core->state->chain_count);
     note_row(core, &core->state->chains[chain].active);
-}
-
-void cm_absences_removed(struct cm_core *core, uint32_t node)
-{
-    for (uint32_t chain = 0; chain < core->absence_count; chain++) {
-        struct cm_absences *absences = &core->absences[chain];
-        uint32_t kept = 0;
-        for (uint32_t i = 0; i < absences->count; i++)
-            if (absences->places[i].member.node != node)
-                absences->places[kept++] = absences->places[i];
-        absences->count = kept;
-    }
 }
 
 /* ---- maintenance ---- */
@@ -257,47 +270,26 @@ uint64_t cm_awaited_until_us(const struct cm_core *core, const struct cm_node *n
     return u64_max(since_us + patience_us, cm_expected_until_us(core, node));
 }
 
-/* ---- former members ---- */
-
-/* The node left before this master started, as far as the list of retired copies shows. A node that
- * registered later, perhaps after it was removed, cannot have. A resync takes its target off the
- * list, which must not change the answer, or the resync would be cancelled for lack of space. */
-static struct cm_absence guess(const struct cm_core *core, const struct plan_row *row,
-                               const struct cm_node *node)
-{
-    const struct cm_state *state = core->state;
-    const struct wire_retired name = {.kind = WIRE_RETIRED_REPLICA, .subject = row->chain};
-    bool may_have_copy = state->features >= FEATURES_RETIRED
-                             ? cm_retired_find(cm_retired_disk(state, node), &name) != NULL
-                             : node->fence_version != 0 && !cm_is_alive(core, node->id);
-    bool has_served =
-        may_have_copy && node->history.registered_index <= state->chains[row->chain].shrunk_index;
-    bool is_former = has_served || row->joiner.node == node->id ||
-                     cm_rescue_copy(core, node->id, row->chain) != JOIN_COPY_NONE;
-    for (uint32_t i = 0; i < state->retired_copies.count && !is_former; i++) {
-        const struct cm_retired_disk *disk = &state->retired_copies.disks[i];
-        is_former = disk->node == node->id && cm_retired_find(disk, &name) != NULL;
-    }
-    return (struct cm_absence){.is_former = is_former, .has_served = has_served};
-}
-
 struct cm_absence cm_absence_of(const struct cm_core *core, const struct plan_row *row,
                                 const struct cm_node *node)
 {
     const struct cm_absences *absences = &core->absences[row->chain];
-    for (uint32_t i = 0; i < absences->count; i++) {
+    /* A node that registered later, after it was removed, is a stranger. */
+    bool is_new = node->history.registered_index > core->state->chains[row->chain].shrunk_index;
+    for (uint32_t i = 0; i < absences->count && !is_new; i++) {
         const struct place *place = &absences->places[i];
-        struct cm_absence absence = {.is_former = true};
-        if (place->member.node == node->id)
-            absence.has_served = cm_history_is_same_disk(node, place->member.incarnation);
-        else if (place->member.node == 0)
-            absence = guess(core, row, node); /* that place is the last one */
-        else
+        if (place->member.node != node->id)
             continue;
-        if (absence.has_served && core->state->features >= FEATURES_PATIENCE &&
-            !PLANTED(R198_NOBODY_AWAITED))
-            absence.until_us = cm_awaited_until_us(core, node, place->left_us, false);
-        return absence;
+        bool has_served = cm_history_is_same_disk(node, place->member.incarnation);
+        bool is_awaited = has_served && core->state->features >= FEATURES_PATIENCE &&
+                          !PLANTED(R198_NOBODY_AWAITED);
+        return (struct cm_absence){
+            .is_former = true,
+            .has_served = has_served,
+            .until_us = is_awaited ? cm_awaited_until_us(core, node, place->left_us, false) : 0};
     }
-    return (struct cm_absence){0};
+    /* Masters that were restored have an outdated list, or none. */
+    enum join_copy copy = node->id == row->joiner.node ? core->books[row->chain].joiner_copy
+                                                       : cm_rescue_copy(core, node->id, row->chain);
+    return (struct cm_absence){.is_former = absences->is_guessed && copy >= JOIN_COPY_COMPLETE};
 }

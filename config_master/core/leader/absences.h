@@ -25,8 +25,6 @@ void cm_absences_reset(struct cm_core *core, bool is_founding);
 void cm_absences_row_changed(struct cm_core *core, uint32_t chain);
 /* There are more chains, or there is to be room for more. */
 void cm_absences_grow(struct cm_core *core);
-/* A node was removed; on every master. If it registers again, no chain waits for it. */
-void cm_absences_removed(struct cm_core *core, uint32_t node);
 /* A node's maintenance began, goes on or ended; on every master. */
 void cm_absences_maintained(struct cm_core *core, uint32_t id);
 /* The leader has proposed a change of it, which the countdown must not overwrite. */

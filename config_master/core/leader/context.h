@@ -225,12 +225,11 @@ struct cm_core {
     uint64_t space_due_us;
     uint64_t space_digest; /* of the limits that moves were last planned with */
 
-    /* Chains (books.c, absences.c, joiners.c). */
+    /* Chains (books.c, absences.c). */
     struct cm_chain_book *books; /* [state->chain_capacity] */
     uint32_t book_count;
     struct cm_absences *absences; /* [state->chain_capacity]; kept across terms */
     uint32_t absence_count;
-    struct map join_pauses; /* node << 32 | chain -> the pause after a cancelled resync (R199) */
 
     /* The planner's queue (replan.c), and its proposals (planner.c). */
     uint32_t *dirty; /* the queued chains; [state->chain_capacity] */

@@ -19,8 +19,8 @@ void cm_detector_registered(struct cm_core *core, const struct cm_node *node);
 /* A node was removed; called on every master. */
 void cm_detector_removed(struct cm_core *core, uint32_t node);
 void cm_detector_refused(struct cm_core *core, uint32_t node);
-/* It leaves a chain because its rows are damaged (R39) or its disk has stalled (R43): a failure,
- * though it lives. */
+/* It leaves a chain because its rows are damaged (R39), its disk has stalled (R43) or it cannot
+ * take its resync (R199): a failure, though it lives. */
 void cm_detector_damaged(struct cm_core *core, uint32_t node, bool is_stall);
 /* Takes the count from a heartbeat. A failed read explains the stalls before it, which then no
  * longer delay the node's re-admission (R43). */

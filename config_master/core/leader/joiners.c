@@ -2,7 +2,6 @@
 
 #include <string.h>
 
-#include "base/buf.h"
 #include "base/contract.h"
 #include "base/generic/u64.h"
 #include "base/planted.h"
@@ -20,13 +19,6 @@
 /* Nodes that start together report within this many grace periods of a chain's restart. */
 enum { SOON_GRACES = 10 };
 
-/* R199: the cancelled resyncs of one chain to one process. */
-struct pause {
-    uint64_t incarnation;
-    uint32_t cancels;
-    uint64_t until_us;
-};
-
 static uint64_t soon_us(const struct cm_core *core)
 {
     return SOON_GRACES * core->options.restart_grace_us;
@@ -35,11 +27,6 @@ static uint64_t soon_us(const struct cm_core *core)
 static uint32_t tail_of(const struct plan_row *row)
 {
     return row->members[row->members_count - 1].node;
-}
-
-static uint64_t pause_key(const struct plan_row *row, uint32_t node)
-{
-    return (uint64_t)node << 32 | row->chain;
 }
 
 /* ---- the resyncs of each node, with one limit for each kind ---- */
@@ -59,7 +46,7 @@ static enum join_copy began_with(const struct cm_core *core, const struct plan_r
 static void count_at_both_ends(struct cm_core *core, const struct plan_row *row, uint32_t node,
                                enum cm_resync_kind kind, uint64_t advanced_us)
 {
-    struct cm_live *tail = cm_live(core, row->members[row->members_count - 1].node);
+    struct cm_live *tail = cm_live(core, tail_of(row));
     struct cm_live *joiner = cm_live(core, node);
     struct cm_live *const ends[] = {tail, joiner};
     for (size_t i = 0; i < ARRAY_COUNT(ends); i++) {
@@ -115,7 +102,7 @@ static bool has_room(struct cm_core *core, uint32_t node, enum cm_resync_kind ki
 
 bool cm_resyncs_have_room(struct cm_core *core, const struct plan_row *row)
 {
-    uint32_t tail = row->members[row->members_count - 1].node;
+    uint32_t tail = tail_of(row);
     for (uint32_t i = 0; i < core->state->node_count; i++) {
         uint32_t node = core->state->nodes[i]->id;
         enum cm_resync_kind kind = kind_for(cm_rescue_copy(core, node, row->chain));
@@ -143,20 +130,29 @@ static bool is_ruled_out(const struct cm_core *core, const struct plan_row *row,
             (cm_link_is_cut(core, tail, node->id) || cm_link_is_remembered(core, tail, node->id)));
 }
 
+/* R212: to join a chain that was split without it, a node first copies the child's keys out of its
+ * stale replica. A full node cannot, and says so only once it is the joiner. */
+static bool cannot_split(const struct cm_core *core, uint32_t chain, const struct cm_live *live)
+{
+    uint32_t founded = core->state->chains_founded;
+    if (!live->is_full || founded == 0 || PLANTED(R212_FULL_NODE_CHOSEN))
+        return false;
+    for (uint32_t other = chain % founded; other < core->book_count; other += founded) {
+        const struct plan_row *child = &core->state->chains[u64_max(chain, other)].active;
+        if (other != chain && child->members_count < child->replicas &&
+            cm_rescue_is_unsplit(core, live->node, other < chain ? other : chain) &&
+            cm_rescue_copy(core, live->node, child->chain) == JOIN_COPY_NONE)
+            return true;
+    }
+    return false;
+}
+
 /* R43, R62, R144 */
 static bool is_barred(const struct cm_core *core, const struct plan_row *row, uint32_t node)
 {
     const struct cm_live *live = map_get(&core->lives, node);
-    return (live != NULL && cm_disk_is_bad(core, live)) ||
+    return (live != NULL && (cm_disk_is_bad(core, live) || cannot_split(core, row->chain, live))) ||
            cm_rescue_blocks(core, node, row->chain) || cm_corruption_spares(core, row->chain, node);
-}
-
-static uint64_t admitted_us(const struct cm_core *core, const struct plan_row *row,
-                            const struct cm_live *live)
-{
-    const struct pause *pause = map_get(&core->join_pauses, pause_key(row, live->node));
-    bool is_paused = pause != NULL && pause->incarnation == live->incarnation;
-    return u64_max(live->readmit_us, is_paused ? pause->until_us : 0);
 }
 
 bool cm_joiners_admits(const struct cm_core *core, const struct plan_row *row, uint32_t node)
@@ -164,7 +160,7 @@ bool cm_joiners_admits(const struct cm_core *core, const struct plan_row *row, u
     const struct cm_node *known = cm_state_node(core->state, node);
     const struct cm_live *live = map_get(&core->lives, node);
     return known != NULL && is_heard(live, known) && !is_ruled_out(core, row, known) &&
-           !is_barred(core, row, node) && core->now_us >= admitted_us(core, row, live);
+           !is_barred(core, row, node) && core->now_us >= live->readmit_us;
 }
 
 /* A node may be about to report if this leader is new, or if a node of its host has just started.
@@ -202,8 +198,7 @@ static void find_state(const struct cm_core *core, const struct plan_row *row,
     const struct cm_live *live = map_get(&core->lives, node->id);
     if (is_barred(core, row, node->id))
         return;
-    uint64_t until_us =
-        is_heard(live, node) ? admitted_us(core, row, live) : starting_until_us(core, node);
+    uint64_t until_us = is_heard(live, node) ? live->readmit_us : starting_until_us(core, node);
     if (until_us > core->now_us + soon_us(core))
         return;
     if (until_us <= core->now_us) {
@@ -288,15 +283,6 @@ static struct join_node entry_of(const struct cm_core *core, const struct plan_r
     return entry;
 }
 
-static struct join_input input_of(const struct cm_core *core, const struct plan_row *row)
-{
-    return (struct join_input){.now_us = core->now_us,
-                               .members = row->members_count,
-                               .replicas = row->replicas,
-                               .write_floor = row->write_floor,
-                               .is_crowded = is_crowded(core, row)};
-}
-
 struct join_decision cm_joiners_plan(const struct cm_core *core, const struct plan_row *row)
 {
     const struct cm_state *state = core->state;
@@ -305,8 +291,12 @@ struct join_decision cm_joiners_plan(const struct cm_core *core, const struct pl
     struct pl_node members[BOUND_CHAIN_MEMBERS];
     uint32_t members_count = cm_topology_members(core, row, members);
     struct join_node nodes[BOUND_NODES];
-    struct join_input input = input_of(core, row);
-    input.nodes = nodes;
+    struct join_input input = {.now_us = core->now_us,
+                               .members = row->members_count,
+                               .replicas = row->replicas,
+                               .write_floor = row->write_floor,
+                               .is_crowded = is_crowded(core, row),
+                               .nodes = nodes};
     for (uint32_t i = 0; i < state->node_count; i++) {
         /* Each chain begins with another node, so that ties are spread. */
         const struct cm_node *node = state->nodes[(i + row->chain) % state->node_count];
@@ -324,33 +314,6 @@ struct join_decision cm_joiners_plan(const struct cm_core *core, const struct pl
     return join_plan(&input);
 }
 
-bool cm_joiners_lacks_space(const struct cm_core *core, const struct plan_row *row, uint32_t node)
-{
-    struct join_input input = input_of(core, row);
-    struct join_node entry = entry_of(core, row, cm_state_node(core->state, node));
-    return !join_has_space(&input, &entry);
-}
-
-struct cm_wait cm_joiners_wait(const struct cm_core *core, uint32_t chain)
-{
-    const struct plan_row *row = &core->state->chains[chain].active;
-    struct join_decision plan = cm_joiners_plan(core, row);
-    struct cm_wait wait = {.until_us = plan.until_us, .substitute = plan.best.node};
-    if (plan.kind == JOIN_QUEUE && plan.best.is_former && row->members_count > 1 &&
-        row->members_count >= row->write_floor)
-        plan.awaited[plan.awaited_count++] = plan.best.node;
-    for (uint32_t i = 0; i < core->state->node_count && plan.awaited_count > 0; i++) {
-        uint32_t node = core->state->nodes[i]->id;
-        for (uint32_t k = 0; k < plan.awaited_count; k++) {
-            if (plan.awaited[k] != node)
-                continue;
-            wait.nodes[wait.count++] = node;
-            wait.is_anybody_back = wait.is_anybody_back || cm_is_alive(core, node);
-        }
-    }
-    return wait;
-}
-
 /* ---- what follows ---- */
 
 void cm_joiners_started(struct cm_core *core, const struct plan_row *row, enum join_copy copy)
@@ -361,20 +324,11 @@ void cm_joiners_started(struct cm_core *core, const struct plan_row *row, enum j
 
 /* A chain that has filled its joiner is larger than assumed, and must not fill one disk after the
  * other. If its own disks are nearly full too, the growth was more likely the work of clients. */
-void cm_joiners_cancelled(struct cm_core *core, const struct plan_row *row)
+bool cm_joiners_cancelled(struct cm_core *core, const struct plan_row *row)
 {
     uint64_t copied = cm_space_copied_bytes(core, row);
-    if (copied > 0 && find_space(core, row, row->joiner.node) != JOIN_SPACE_FITS)
+    bool lacks_space = find_space(core, row, row->joiner.node) != JOIN_SPACE_FITS;
+    if (copied > 0 && lacks_space)
         cm_space_assume_bytes(core, row->chain, is_crowded(core, row) ? copied : 2 * copied);
-    struct pause *pause = map_get(&core->join_pauses, pause_key(row, row->joiner.node));
-    if (pause == NULL) {
-        pause = mem_calloc(1, sizeof *pause);
-        (void)map_put(&core->join_pauses, pause_key(row, row->joiner.node), pause);
-    }
-    if (pause->incarnation != row->joiner.incarnation ||
-        core->now_us >
-            pause->until_us + (CM_EVIDENCE_AGE * cm_readmit_delay_us(core, pause->cancels)))
-        *pause = (struct pause){.incarnation = row->joiner.incarnation};
-    if (!PLANTED(R199_NO_PAUSE))
-        pause->until_us = core->now_us + cm_readmit_delay_us(core, ++pause->cancels);
+    return lacks_space || cm_rescue_blocks(core, row->joiner.node, row->chain);
 }

@@ -7,15 +7,6 @@
 #include "config_master/plan/chain_plan.h"
 #include "config_master/plan/join_plan.h"
 
-/* The former members that a chain waits for while it takes writes (R198); count 0: for none. */
-struct cm_wait {
-    uint32_t nodes[BOUND_CHAIN_MEMBERS]; /* ascending */
-    uint32_t count;
-    uint64_t until_us;    /* the first of them is given up then */
-    bool is_anybody_back; /* one of them is alive */
-    uint32_t substitute;  /* who would join if none of them were back; 0: nobody could */
-};
-
 /* Counts memberships, resyncs, weights and space; once before a planning run. */
 void cm_resyncs_count(struct cm_core *core);
 /* Counts a resync of the chain to that node, which is about to be proposed. */
@@ -26,15 +17,13 @@ bool cm_resyncs_have_room(struct cm_core *core, const struct plan_row *row);
 
 /* JOIN_NOBODY if the chain has all its replicas. */
 struct join_decision cm_joiners_plan(const struct cm_core *core, const struct plan_row *row);
-struct cm_wait cm_joiners_wait(const struct cm_core *core, uint32_t chain);
-/* Whether the chain stays under-replicated rather than fill that node's disk (R157). */
-bool cm_joiners_lacks_space(const struct cm_core *core, const struct plan_row *row, uint32_t node);
 /* Whether the node is alive and nothing bars or delays it, apart from its other resyncs. */
 bool cm_joiners_admits(const struct cm_core *core, const struct plan_row *row, uint32_t node);
 
 /* The planner proposes this row, whose joiner it has taken from JOIN_START. */
 void cm_joiners_started(struct cm_core *core, const struct plan_row *row, enum join_copy copy);
-/* The planner proposes to cancel this row's joiner, and not because that has failed. */
-void cm_joiners_cancelled(struct cm_core *core, const struct plan_row *row);
+/* The planner proposes to cancel this row's joiner, which is alive. True: the cause lies with that
+ * node, which is short of space or cannot begin (R199). */
+bool cm_joiners_cancelled(struct cm_core *core, const struct plan_row *row);
 
 #endif

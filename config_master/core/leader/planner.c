@@ -5,6 +5,7 @@
 #include "base/buf.h"
 #include "base/contract.h"
 #include "base/generic/u64.h"
+#include "base/planted.h"
 #include "config_master/core/leader/activation.h"
 #include "config_master/core/leader/books.h"
 #include "config_master/core/leader/context.h"
@@ -242,8 +243,8 @@ static void plan_chain(struct cm_core *core, uint32_t number, struct cm_facts *f
         cm_joiners_started(core, &step.row, facts->join.best.copy);
     const struct plan_row *active = facts->input.active;
     if (step.kind == PLAN_CANCEL_JOINER && active->members_count < active->replicas &&
-        facts->input.cancel_joiner)
-        cm_joiners_cancelled(core, active);
+        facts->input.cancel_joiner && cm_joiners_cancelled(core, active) && !PLANTED(R199_NO_PAUSE))
+        cm_detector_damaged(core, active->joiner.node, false);
     if (step.kind == PLAN_REMOVE || step.kind == PLAN_CANCEL_JOINER) {
         remember_cut_links(core, batch, facts);
         note_damaged_leavers(core, facts, &step.row);

@@ -77,7 +77,7 @@ static bool is_held(const struct cm_core *core, struct text *text)
 {
     uint32_t number = parent_of(core);
     const struct cm_chain *chain = &core->state->chains[number];
-    struct cm_wait wait = cm_joiners_wait(core, number);
+    struct join_decision wait = cm_joiners_plan(core, &chain->active);
     const char *why = NULL;
     if (cm_stop_state(core->state) != WIRE_STOP_NONE)
         why = "the cluster is stopped";
@@ -94,17 +94,17 @@ static bool is_held(const struct cm_core *core, struct text *text)
         why = "its replicas were not ready in time; it will be retried soon";
     if (text != NULL && why != NULL)
         text_append(text, "chain %u waits: %s", number, why);
-    else if (text != NULL && wait.count > 0)
-        text_append(text, "chain %u waits for node %u, which is %s", number, wait.nodes[0],
-                    wait.is_anybody_back ? "back and awaits its resync" : "away");
-    return why != NULL || wait.count > 0;
+    else if (text != NULL && wait.awaited_count > 0)
+        text_append(text, "chain %u waits for node %u, which is %s", number, wait.awaited[0],
+                    cm_is_alive(core, wait.awaited[0]) ? "back and awaits its resync" : "away");
+    return why != NULL || wait.awaited_count > 0;
 }
 
 bool cm_split_is_queued(const struct cm_core *core)
 {
     const struct cm_chain *chain = &core->state->chains[parent_of(core)];
     return cm_stop_state(core->state) != WIRE_STOP_NONE || chain->active.joiner.node != 0 ||
-           chain->leaver != 0 || cm_joiners_wait(core, parent_of(core)).count > 0;
+           chain->leaver != 0 || cm_joiners_plan(core, &chain->active).awaited_count > 0;
 }
 
 /* What the member has said in the present epoch, or NULL. */

@@ -117,7 +117,8 @@ struct reserves {
     uint32_t too_small;
 };
 
-static struct reserves find_reserves(struct cm_core *core, const struct plan_row *row)
+static struct reserves find_reserves(struct cm_core *core, const struct plan_row *row,
+                                     bool has_candidate)
 {
     struct reserves found = {0};
     for (uint32_t i = 0; i < core->state->node_count; i++) {
@@ -125,7 +126,9 @@ static struct reserves find_reserves(struct cm_core *core, const struct plan_row
         uint32_t *kind = node->is_draining             ? &found.draining
                          : cm_is_alive(core, node->id) ? &found.ready
                                                        : &found.down;
-        if (kind == &found.ready && cm_joiners_lacks_space(core, row, node->id))
+        if (kind == &found.ready && !has_candidate &&
+            cm_space_spare_bytes(core, cm_live(core, node->id), CM_SPACE_REPAIR_PERCENT) <
+                cm_space_chain_bytes(core, row->chain))
             kind = &found.too_small;
         if (*kind == 0 && !cm_row_has_node(row, node->id))
             *kind = node->id;
@@ -303,15 +306,15 @@ static void explain_dead(const struct cm_core *core, const struct plan_row *row,
 }
 
 /* "node 3", "nodes 3 and 5". */
-static void print_nodes(const struct cm_wait *wait, struct text *text)
+static void print_nodes(const struct join_decision *wait, struct text *text)
 {
-    text_append(text, wait->count == 1 ? "node" : "nodes");
-    for (uint32_t i = 0; i < wait->count; i++)
+    text_append(text, wait->awaited_count == 1 ? "node" : "nodes");
+    for (uint32_t i = 0; i < wait->awaited_count; i++)
         text_append(text, "%s%u",
-                    i == 0                 ? " "
-                    : i + 1 == wait->count ? " and "
-                                           : ", ",
-                    wait->nodes[i]);
+                    i == 0                         ? " "
+                    : i + 1 == wait->awaited_count ? " and "
+                                                   : ", ",
+                    wait->awaited[i]);
 }
 
 static void explain_full(const struct cm_live *live, struct wire_message *message,
@@ -324,22 +327,23 @@ static void explain_full(const struct cm_live *live, struct wire_message *messag
 
 /* D35: who is away, until when the chain waits for it, and who gets the copy then. */
 static void explain_wait(struct cm_core *core, const struct plan_row *row,
-                         const struct cm_wait *wait, struct wire_message *message,
+                         const struct join_decision *wait, struct wire_message *message,
                          struct wire_trouble *trouble)
 {
     struct text nodes;
     text_init(&nodes);
     print_nodes(wait, &nodes);
     const char *who = text_cstr(&nodes);
-    const char *are = wait->count == 1 ? "is" : "are";
-    uint32_t next = wait->substitute;
+    const char *are = wait->awaited_count == 1 ? "is" : "are";
+    uint32_t next = wait->best.node;
+    bool is_back = cm_is_alive(core, wait->awaited[0]);
     trouble->why =
         cm_message_format(message, "it has %u of %u copies: %s %s %s", row->members_count,
-                          row->replicas, who, are, wait->is_anybody_back ? "back" : "away");
-    const struct cm_live *first = cm_live(core, wait->nodes[0]);
+                          row->replicas, who, are, is_back ? "back" : "away");
+    const struct cm_live *first = cm_live(core, wait->awaited[0]);
     if (first != NULL && first->was_alive && first->is_full) {
         explain_full(first, message, trouble);
-    } else if (wait->is_anybody_back) {
+    } else if (is_back) {
         trouble->next = cm_message_format(message, "the resync to %s is queued", who);
     } else if (next == 0) {
         trouble->next =
@@ -351,11 +355,11 @@ static void explain_wait(struct cm_core *core, const struct plan_row *row,
             message, "%s %s awaited; then the chain re-replicates to node %u", who, are, next);
         trouble->advice = cm_message_format(
             message, "start %s; if it is gone permanently: catena admin node-remove %u", who,
-            wait->nodes[0]);
+            wait->awaited[0]);
     }
-    for (uint32_t i = 0; i < wait->count; i++)
-        if (is_refused(core, wait->nodes[i]))
-            trouble->advice = advise_refused(core, message, wait->nodes[i]);
+    for (uint32_t i = 0; i < wait->awaited_count; i++)
+        if (is_refused(core, wait->awaited[i]))
+            trouble->advice = advise_refused(core, message, wait->awaited[i]);
     text_release(&nodes);
 }
 
@@ -416,11 +420,11 @@ static uint32_t find_unreached(const struct cm_core *core, const struct plan_row
     return 0;
 }
 
-static void explain_short(struct cm_core *core, uint32_t chain, struct wire_message *message,
-                          struct wire_trouble *trouble)
+static void explain_short(struct cm_core *core, uint32_t chain, bool has_candidate,
+                          struct wire_message *message, struct wire_trouble *trouble)
 {
     const struct plan_row *row = &core->state->chains[chain].active;
-    struct reserves reserves = find_reserves(core, row);
+    struct reserves reserves = find_reserves(core, row, has_candidate);
     const struct cm_live *joiner = map_get(&core->lives, row->joiner.node);
     trouble->why = describe_shortage(row, message);
     uint32_t unreached = find_unreached(core, row, joiner != NULL ? joiner->node : reserves.ready);
@@ -475,11 +479,11 @@ static bool explain(struct cm_core *core, uint32_t number, struct wire_message *
                                          cm_is_alive(core, silent) ? "has restarted" : "is down");
         trouble->next = slice_of_text("the chain fails over when that node's lease has expired");
     } else if (row->members_count < row->replicas) {
-        struct cm_wait wait = cm_joiners_wait(core, number);
-        if (wait.count > 0 && row->joiner.node == 0)
-            explain_wait(core, row, &wait, message, trouble);
+        struct join_decision plan = cm_joiners_plan(core, row);
+        if (plan.awaited_count > 0)
+            explain_wait(core, row, &plan, message, trouble);
         else
-            explain_short(core, number, message, trouble);
+            explain_short(core, number, plan.best.node != 0, message, trouble);
     } else {
         return false;
     }

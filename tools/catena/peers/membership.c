@@ -254,7 +254,7 @@ bool membership_may_donate(const struct membership_facts *facts, uint32_t id, si
     bool was_here = false;
     for (size_t slot = 0; slot < slot_count; slot++)
         was_here = was_here || is_own_address(facts, PEERS_PORT_NODES + slot, node->address);
-    return strcmp(node->state, "down") == 0 &&
+    return (strcmp(node->state, "down") == 0 || PLANTED(R207_RUNNING_NODE_DONATES)) &&
            (is_drained(facts->view, node) || (was_here && id / HOST_IDS < facts->state->number));
 }
 

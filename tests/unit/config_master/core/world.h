@@ -16,7 +16,10 @@ enum { WORLD_NODES = 8, WORLD_CHAINS = 64, WORLD_QUEUE = 256 };
 
 enum { WORLD_ROOMS = 8 };
 /* Those of a node's `losses` that it reports of a stale replica too. */
-enum { WORLD_STALE_FLAGS = WIRE_REPORT_NEEDS_FULL | WIRE_REPORT_SPARE | WIRE_REPORT_UNCHECKED };
+enum {
+    WORLD_STALE_FLAGS =
+        WIRE_REPORT_NEEDS_FULL | WIRE_REPORT_SPARE | WIRE_REPORT_UNCHECKED | WIRE_REPORT_UNSPLIT
+};
 
 struct world_node {
     uint32_t id;

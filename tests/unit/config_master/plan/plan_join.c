@@ -143,11 +143,15 @@ static void check_vacancy(struct table *table)
     bool is_kept =
         count_vacancies_kept(table, best) >= table->input.replicas - table->input.members;
     must(decision.best.node == (best == NULL ? 0 : best->node), "another node is better", table);
-    must((decision.kind == JOIN_AWAIT) == is_kept, "who is awaited", table);
+    bool is_queued = !is_kept && best != NULL && best->state == JOIN_BUSY;
+    uint32_t awaited = is_kept ? count_vacancies_kept(table, best)
+                               : is_queued && best->is_former && can_wait(table);
+    must((decision.kind == JOIN_WAIT) == (is_kept || is_queued), "who waits", table);
+    must(decision.awaited_count == awaited, "who is awaited", table);
     must((decision.kind == JOIN_NOBODY) == (!is_kept && best == NULL), "nobody", table);
     must((decision.kind == JOIN_START) == (!is_kept && best != NULL && best->state == JOIN_READY),
          "who starts", table);
-    if (decision.kind == JOIN_AWAIT || decision.kind == JOIN_QUEUE)
+    if (decision.kind == JOIN_WAIT)
         must(decision.until_us == NOW_US + 1, "a wait has no end", table);
     if (decision.kind != JOIN_START)
         return;

@@ -206,7 +206,39 @@ START_TEST(a_chain_that_refuses_writes_gets_the_next_free_resync)
 }
 END_TEST
 
-/* A full node that has missed a split finds out only as a joiner that it cannot take part. */
+static uint32_t count_starts(void)
+{
+    uint32_t starts = 0;
+    for (const char *at = text_cstr(&world.story); (at = strstr(at, "ADD_JOINER")) != NULL; at++)
+        starts++;
+    return starts;
+}
+
+START_TEST(a_full_node_that_has_missed_a_split_is_chosen_only_when_it_has_space)
+{
+    start("abc", 1);
+    admin(WIRE_ADMIN_SETTING_SET, 0, 0, "replace-after");
+    world_kill(&world, 3);
+    world_obituary(&world, 3);
+    world_run(&world, 2 * SECOND_US);
+    admin(WIRE_ADMIN_CHAINS_SPLIT, 0, 0, "");
+    world_run(&world, 5 * SECOND_US);
+    ck_assert_uint_eq(cm_core_state(world.core)->chain_count, 2);
+    struct world_node *node = world_node(&world, 3);
+    node->has_no_space = true;
+    node->losses[0] = WIRE_REPORT_UNSPLIT;
+    text_clear(&world.story);
+    world_restart(&world, 3);
+    world_run(&world, 20 * SECOND_US);
+    ck_assert_uint_eq(count_starts(), 0);
+    node->has_no_space = false;
+    await_joiner(0, 3, 2 * SECOND_US);
+    await_joiner(1, 3, 2 * SECOND_US);
+    world_release(&world);
+}
+END_TEST
+
+/* As a full node does that has missed a split, at a feature level that does not report this. */
 START_TEST(a_joiner_that_is_cancelled_each_time_is_tried_less_and_less_often)
 {
     start("abc", 1);
@@ -216,15 +248,10 @@ START_TEST(a_joiner_that_is_cancelled_each_time_is_tried_less_and_less_often)
         world_node(&world, 3)->is_blocked[0] = joiner_of(0) == 3;
         world_run(&world, 10000);
     }
-    uint32_t starts = 0;
-    for (const char *at = text_cstr(&world.story); (at = strstr(at, "ADD_JOINER")) != NULL; at++)
-        starts++;
-    ck_assert_uint_ge(starts, 3);
-    ck_assert_uint_le(starts, 8);
+    ck_assert_uint_ge(count_starts(), 3);
+    ck_assert_uint_le(count_starts(), 8);
     world_node(&world, 3)->is_blocked[0] = false;
-    world_kill(&world, 3);
-    world_restart(&world, 3);
-    await_joiner(0, 3, 2 * SECOND_US); /* a new process has no pause */
+    await_joiner(0, 3, world.options.readmit_max_us);
     world_release(&world);
 }
 END_TEST
@@ -249,5 +276,6 @@ SUITE_MAIN("cm_joiners", a_corrupt_survivor_returns_before_the_empty_disk,
            a_replaced_disk_gets_its_chains_and_its_neighbour_gets_none,
            a_neighbour_that_restarts_with_the_replaced_disk_gets_only_its_own_chains,
            a_chain_that_refuses_writes_gets_the_next_free_resync,
+           a_full_node_that_has_missed_a_split_is_chosen_only_when_it_has_space,
            a_joiner_that_is_cancelled_each_time_is_tried_less_and_less_often,
            status_says_that_a_node_which_is_back_needs_space)
