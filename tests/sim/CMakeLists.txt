@@ -221,7 +221,10 @@ set_tests_properties(sim_twins PROPERTIES TIMEOUT 300 LABELS sim)
 if(NOT CATENA_SANITIZE)
   add_test(NAME sim_worlds_second_faults COMMAND catena-sim --second-faults --seed 600001 --worlds 15)
   add_test(NAME sim_worlds_unbudgeted COMMAND catena-sim --unbudgeted --seed 700001 --worlds 8)
-  set_tests_properties(sim_worlds_second_faults sim_worlds_unbudgeted PROPERTIES TIMEOUT 600 LABELS sim)
+  # Restored masters choose a joiner that has a complete replica on a nearly full disk.
+  add_test(NAME sim_restored_98300001 COMMAND catena-sim --unbudgeted --coding --seed 98300001)
+  set_tests_properties(sim_worlds_second_faults sim_worlds_unbudgeted sim_restored_98300001
+                       PROPERTIES TIMEOUT 600 LABELS sim)
 endif()
 # Promise 11: full links cost no replica.
 add_test(NAME sim_overload COMMAND catena-sim --overload --seed 1 --worlds 12)

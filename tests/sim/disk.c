@@ -3,10 +3,14 @@
  * base/kv.h allows. */
 #include "base/buf.h"
 #include "base/contract.h"
+#include "base/generic/u64.h"
 #include "tests/sim/check/check_torn.h"
 #include "tests/sim/deletion/deletions.h"
 #include "tests/sim/deletion/orders.h"
+#include "tests/sim/fault/faults.h"
 #include "tests/sim/sim.h"
+
+enum { WAIT_MAX_US = 400000 };
 
 struct disk_write {
     struct list_node node;
@@ -24,7 +28,8 @@ struct sim_disk {
     uint64_t latency_min_us;
     uint64_t latency_max_us;
     uint64_t stalled_until_us;
-    enum err fails; /* what the next group says */
+    uint64_t groups_us[2]; /* how long the last two groups take */
+    enum err fails;        /* what the next group says */
     bool has_failed;
     uint64_t applied; /* how many batches the store has */
     struct kv_memory *image;
@@ -178,7 +183,8 @@ static void group_written(struct world *world, void *subject, uint64_t group)
         return;
     }
     /* A copy that is lost for good has to be one of several. */
-    if (disk->fails != ERR_OK && (disk->fails == ERR_NO_SPACE || verify_is_whole(world))) {
+    if (disk->fails != ERR_OK &&
+        (disk->fails == ERR_NO_SPACE || fault_can_spare_disk(disk->process))) {
         group_failed(disk);
         return;
     }
@@ -214,9 +220,17 @@ static void write_group(struct sim_disk *disk)
     struct list_node *node;
     for (node = disk->queue.next; node != &disk->queue; node = node->next)
         disk->in_group++;
-    if (disk->in_group > 0)
-        world_plan(world, world_draw(world, disk->latency_min_us, disk->latency_max_us),
-                   group_written, disk, ++disk->group);
+    if (disk->in_group == 0)
+        return;
+    uint64_t us = world_draw(world, disk->latency_min_us, disk->latency_max_us);
+    disk->groups_us[++disk->group % 2] = us;
+    world_plan(world, us, group_written, disk, disk->group);
+}
+
+uint32_t disk_wait_us(const struct sim_disk *disk)
+{
+    uint64_t us = u64_min(2 * (disk->groups_us[0] + disk->groups_us[1]), WAIT_MAX_US);
+    return disk->process->world->options.second_faults ? (uint32_t)us : 0;
 }
 
 struct kv_memory *disk_preview(const struct sim_disk *disk)

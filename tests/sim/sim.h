@@ -371,9 +371,11 @@ struct kv_memory *disk_preview(const struct sim_disk *disk);
 /* Loses a suffix of what was not synced. Call when the process dies. */
 void disk_crash(struct sim_disk *disk);
 void disk_set_latency(struct sim_disk *disk, uint64_t min_us, uint64_t max_us);
-/* The next group is not written, or only a part of it: STORED says so. */
+/* R194. Only worlds with second faults report it, so that the pinned ones stay as they are. */
+uint32_t disk_wait_us(const struct sim_disk *disk);
 /* Nothing is written for so long. */
 void disk_stall(struct sim_disk *disk, uint64_t us);
+/* The next group is not written, or only a part of it: STORED says so. */
 void disk_fail_next(struct sim_disk *disk, enum err err);
 /* It did, and its process has not noticed yet. */
 bool disk_has_failed(const struct sim_disk *disk);

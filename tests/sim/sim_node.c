@@ -584,6 +584,7 @@ static void node_item(struct sim_process *process, struct sim_item *item)
         event.kind = CN_EVENT_STORED;
         event.token = item->token;
         event.err = item->err;
+        event.disk_wait_us = disk_wait_us(node->disk);
         node->expects_halt = node->expects_halt || item->err != ERR_OK;
         node->disk_is_lost = item->err != ERR_OK && item->err != ERR_NO_SPACE;
         step(node, &event);

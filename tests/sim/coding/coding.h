@@ -28,8 +28,13 @@ bool coding_is_off(struct world *world);
 void coding_faults_begin(struct world *world);
 /* Whether every stripe would survive the loss of any one more disk. */
 bool coding_has_margin(struct world *world);
-/* Corrupts fragments of one stripe, within its margin. False: none has a margin. */
+/* Whether every stripe would survive the loss of this node's disk. */
+bool coding_can_spare(const struct sim_process *node);
+/* Corrupts fragments of one stripe, within its margin. A world without a budget goes beyond that
+ * for the archive. False: the stripe has no margin. */
 bool coding_corrupt_fragments(struct world *world);
+/* Whether some node lists a coded object with this key as lost or unreadable (R206). */
+bool coding_is_reported(struct world *world, struct slice key);
 
 /* ---- stripes.c ---- */
 

@@ -25,13 +25,14 @@ static bool has_fragment(const struct stripe *stripe, unsigned slot, uint32_t no
            stripe_is_durable_on(stripe, slot, node);
 }
 
-/* Of one stripe, or with NULL of the group as such. */
-static int margin_of(struct world *world, const struct cm_group *group, const struct stripe *stripe)
+/* Of one stripe, or with NULL of the group as such. The node `without` does not count. */
+static int margin_of(struct world *world, const struct cm_group *group, const struct stripe *stripe,
+                     uint32_t without)
 {
     int margin = -group->shape.k;
     for (unsigned slot = 0; slot < cm_shape_width(group->shape); slot++) {
         uint32_t node = source_of(world, &group->slots[slot]);
-        if (node != 0 && (stripe == NULL || has_fragment(stripe, slot, node)))
+        if (node != 0 && node != without && (stripe == NULL || has_fragment(stripe, slot, node)))
             margin++;
     }
     return margin;
@@ -45,34 +46,45 @@ static const struct cm_group *group_of(const struct cm_state *state, const struc
                                                                                        : NULL;
 }
 
-bool coding_has_margin(struct world *world)
+static bool are_margins_at_least(struct world *world, int least, uint32_t without)
 {
     const struct cm_state *state = verify_leader_state(world);
     if (state == NULL)
         return false;
     for (uint32_t i = 0; i < state->groups.count; i++) {
         const struct cm_group *group = &state->groups.items[i];
-        if (group->state != WIRE_GROUP_RETIRED && margin_of(world, group, NULL) <= 0)
+        if (group->state != WIRE_GROUP_RETIRED && margin_of(world, group, NULL, without) < least)
             return false;
     }
     size_t cursor = 0;
     for (const struct stripe *stripe; (stripe = stripe_next(&cursor)) != NULL;) {
         const struct cm_group *group = group_of(state, stripe);
-        if (group != NULL && margin_of(world, group, stripe) <= 0)
+        if (group != NULL && margin_of(world, group, stripe, without) < least)
             return false;
     }
     return true;
 }
 
+bool coding_has_margin(struct world *world)
+{
+    return are_margins_at_least(world, 1, 0);
+}
+
+bool coding_can_spare(const struct sim_process *node)
+{
+    return are_margins_at_least(node->world, 0, node->id);
+}
+
 /* ---- corruption ---- */
 
-static void corrupt(struct world *world, struct stripe *stripe, unsigned slot, uint32_t node)
+static void corrupt(struct world *world, struct stripe *stripe, unsigned slot, uint32_t node,
+                    bool may_vanish)
 {
     static const char *const words[] = {"has a flipped bit", "is unreadable", "is missing"};
     struct kv_memory *store = sim_node_store(world, node);
     struct cn_fragment_key name = stripe_key(stripe, slot);
     struct slice key = cn_fragment_key_slice(&name);
-    uint64_t harm = events_draw(0, 2);
+    uint64_t harm = events_draw(0, may_vanish ? 2 : 1);
     if (harm == 0)
         (void)kv_memory_corrupt(store, CN_FAMILY_CHUNKS, key, events_draw(0, UINT32_MAX));
     else if (harm == 1)
@@ -104,14 +116,35 @@ bool coding_corrupt_fragments(struct world *world)
     if (stripe == NULL)
         return false;
     const struct cm_group *group = group_of(state, stripe);
-    int margin = margin_of(world, group, stripe);
-    for (int i = 0; i < margin; i++) {
+    int margin = margin_of(world, group, stripe, 0);
+    bool is_free = world->options.is_unbudgeted && archive_owns(stripe->stub.stripe.upload);
+    int count = is_free ? (int)cm_shape_width(group->shape) : margin;
+    for (int i = 0; i < count; i++) {
         unsigned slot = (unsigned)events_draw(0, cm_shape_width(group->shape) - 1);
         uint32_t node = source_of(world, &group->slots[slot]);
         if (node != 0)
-            corrupt(world, stripe, slot, node);
+            corrupt(world, stripe, slot, node, i < margin);
     }
-    return margin > 0;
+    return count > 0;
+}
+
+bool coding_is_reported(struct world *world, struct slice key)
+{
+    for (uint32_t id = 1; id <= world->options.nodes; id++) {
+        struct sim_process *node = process_find(world, SIM_NODE, id);
+        struct wire_message ask = {.type = WIRE_DAMAGE_LIST};
+        while (sim_node_core(node) != NULL) {
+            const struct wire_damage_listed *page = &sim_node_request(node, &ask)->u.damage_listed;
+            for (uint32_t i = 0; i < page->items_count; i++)
+                if (page->items[i].is_coded && slice_equal(page->items[i].key, key))
+                    return true;
+            if (!page->truncated)
+                break;
+            ask.u.damage_list =
+                (struct wire_damage_list){.chain = page->chain, .upload = page->upload};
+        }
+    }
+    return false;
 }
 
 /* ---- the schedule ---- */

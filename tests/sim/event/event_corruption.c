@@ -113,19 +113,23 @@ static void describe(struct world *world, const struct piece *piece, const struc
                     cm_row_has_node(row, id) ? "replica" : "node", id);
 }
 
+static bool may_be_named(struct world *world, const struct piece *chunk, const struct plan_row *row)
+{
+    for (uint32_t i = 0; i < row->members_count; i++) {
+        struct kv store = kv_memory_interface(sim_node_store(world, row->members[i].node));
+        if (chunk_census_may_name(&store, row->chain, id128_get(chunk->key.bytes + CHAIN_BYTES)))
+            return true;
+    }
+    return false;
+}
+
 /* A restart from an incomplete replica can keep a chunk and lose its record, and an unreferenced
  * chunk is never fetched (R59). This is asked anew each time, because the record may return. */
 static bool has_lost_its_record(struct world *world, const struct piece *piece,
                                 const struct plan_row *row)
 {
-    if (piece->family != CN_FAMILY_CHUNKS || !chain_may_lack_chunks(row->chain))
-        return false;
-    for (uint32_t i = 0; i < row->members_count; i++) {
-        struct kv store = kv_memory_interface(sim_node_store(world, row->members[i].node));
-        if (chunk_census_may_name(&store, row->chain, id128_get(piece->key.bytes + CHAIN_BYTES)))
-            return false;
-    }
-    return true;
+    return piece->family == CN_FAMILY_CHUNKS && chain_may_lack_chunks(row->chain) &&
+           !may_be_named(world, piece, row);
 }
 
 /* ret_missing may be NULL. */
@@ -361,8 +365,7 @@ void corruption_scrub_all(struct world *world)
         sim_node_scrub(process_find(world, SIM_NODE, id));
 }
 
-/* The master that seems to lead may be paused, and replaced without knowing it. */
-static bool is_superseded(struct world *world, const struct plan_row *row)
+bool corruption_is_superseded(struct world *world, const struct plan_row *row)
 {
     for (uint32_t id = 1; id <= world->options.nodes; id++) {
         struct sim_process *node = process_find(world, SIM_NODE, id);
@@ -380,7 +383,7 @@ static bool is_steady(struct world *world, const struct cm_chain *chain)
 {
     const struct plan_row *row = &chain->active;
     if (chain->has_decided || row->joiner.node != 0 || row->members_count < 2 ||
-        row->members_count > world->options.replicas || is_superseded(world, row))
+        row->members_count > world->options.replicas || corruption_is_superseded(world, row))
         return false;
     for (uint32_t i = 0; i < row->members_count; i++) {
         const struct sim_process *node = process_find(world, SIM_NODE, row->members[i].node);
@@ -437,12 +440,35 @@ static bool can_keep(struct world *world, const struct piece *piece, const struc
             is_archived(piece) && !cm_retired_is_ordered(state, known, &copy));
 }
 
+bool corruption_can_spare(const struct sim_process *node)
+{
+    struct world *world = node->world;
+    const struct cm_state *state = verify_leader_state(world);
+    for (uint32_t i = 0; i < corruption.count; i++) {
+        const struct piece *piece = &corruption.pieces[i];
+        for (uint32_t c = 0; c < state->chain_count && !piece->is_destroyed; c++) {
+            const struct plan_row *row = &state->chains[c].active;
+            bool has_vanished =
+                piece->family == CN_FAMILY_CHUNKS &&
+                count_copies(world, piece, row, COPY_ABSENT) == row->members_count &&
+                copy_on(world, piece, node->id, c) == COPY_INTACT &&
+                may_be_named(world, piece, row);
+            bool is_kept = !has_vanished && !is_bad_in(world, piece, row);
+            for (uint32_t id = 1; id <= world->options.nodes && !is_kept; id++)
+                is_kept = id != node->id && can_keep(world, piece, state, c, id);
+            if (!is_kept)
+                return false;
+        }
+    }
+    return true;
+}
+
 bool corruption_strike_again(struct world *world, uint32_t chain)
 {
     const struct cm_state *state = verify_leader_state(world);
     const struct plan_row *row = &state->chains[chain].active;
     if (state->features < FEATURES_REPAIR || state->chains_wanted != 0 ||
-        row->members_count > world->options.replicas || is_superseded(world, row))
+        row->members_count > world->options.replicas || corruption_is_superseded(world, row))
         return false;
     struct piece *piece =
         pick_piece(world, row, events_once_in(2) ? CN_FAMILY_OBJECTS : CN_FAMILY_CHUNKS, 0);

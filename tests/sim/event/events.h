@@ -66,6 +66,8 @@ void events_submit(struct cl_submit submit, sim_done *done, void *context);
 
 /* ---- event_corruption.c ---- */
 
+struct plan_row;
+
 /* Some replica of a chain holds a corrupt piece, which may be the last but one copy. */
 bool corruption_is_present(struct world *world);
 /* A replica lacks a chunk that its records name. If all replicas do, corruption_is_present takes
@@ -79,6 +81,11 @@ bool corruption_spare_only(const struct sim_process *keeper, uint32_t chain);
 /* Damages copies of one piece of the chain, in whatever state that is (fault_second.c). False: it
  * has none that will do. The masters have a leader. */
 bool corruption_strike_again(struct world *world, uint32_t chain);
+/* A node is in a later epoch of the chain: the master that seems to lead has been replaced. */
+bool corruption_is_superseded(struct world *world, const struct plan_row *row);
+/* Whether every damaged piece would stay within its budget without the node's disk. The masters
+ * have a leader. */
+bool corruption_can_spare(const struct sim_process *node);
 /* Whether a replica of the chain reports damage. */
 bool corruption_is_reported(struct world *world, uint32_t chain);
 bool corruption_has_struck(void);

@@ -112,20 +112,26 @@ static void node_returns(struct chore *chore)
     fault_start_later(node, 500000);
 }
 
+/* They may have the last intact copy of a piece whose corruption no scrub has found yet, and
+ * nothing could save that. */
+static bool can_lose_stale_copies(const struct sim_process *node)
+{
+    if (node->world->options.second_faults)
+        return corruption_can_spare(node);
+    return !corruption_is_present(node->world) && !corruption_has_missing_chunks(node->world);
+}
+
 /* D31: in no chain, so it can be switched off. Its disk is refused from the removal on, so nobody
- * may mistake another one for it meanwhile. Its stale copies may have the last intact copy of a
- * piece whose corruption no scrub has found yet, and nothing could save that. */
+ * may mistake another one for it meanwhile. */
 static void wait_until_empty(struct chore *chore)
 {
     const struct cm_core *leader = verify_leader_core(chore->world);
     const struct cm_state *state = leader == NULL ? NULL : cm_core_state(leader);
     const struct cm_node *known = state == NULL ? NULL : cm_state_node(state, chore->node);
+    struct sim_process *node = process_find(chore->world, SIM_NODE, chore->node);
     if (known != NULL && known->is_draining && faults.swap.stage == CHORE_IDLE &&
-        !corruption_is_present(chore->world) &&
         cm_state_memberships(state, chore->node, NULL) == 0 && cm_state_slots(state, known) == 0 &&
-        cm_retired_blocker(leader, known).need == CM_NEED_NONE &&
-        !corruption_has_missing_chunks(chore->world)) {
-        struct sim_process *node = process_find(chore->world, SIM_NODE, chore->node);
+        cm_retired_blocker(leader, known).need == CM_NEED_NONE && can_lose_stale_copies(node)) {
         world_trace(chore->world, "operator: %s is empty", node->name);
         chore->stage = CHORE_NODE_REMOVE;
         chore->is_drained = true;
@@ -335,7 +341,7 @@ void fault_replace_node(struct world *world)
     struct chore *chore = &faults.nodes;
     struct sim_process *node = fault_pick(world, SIM_NODE);
     if (chore->stage != CHORE_IDLE || !has_spare_node(world) || !node->is_up || node->is_donor ||
-        node->doomed || !verify_is_whole(world))
+        node->doomed || !fault_can_spare_disk(node))
         return;
     *chore = (struct chore){.node = node->id, .for_ever = world_once_in(world, 2)};
     world_trace(world, "fault: %s is taken away%s", node->name, chore->for_ever ? " for ever" : "");

@@ -54,11 +54,11 @@ void fault_disk_full(struct world *world)
     fault_fill_disk(node, world_draw(world, 200000, 3000000));
 }
 
-/* Only while every chain is whole: two lost disks at once may be the last two copies. */
 static struct sim_process *pick_victim(struct world *world)
 {
     struct sim_process *node = fault_pick(world, SIM_NODE);
-    return node->is_up && !node->is_donor && !node->doomed && verify_is_whole(world) ? node : NULL;
+    return node->is_up && !node->is_donor && !node->doomed && fault_can_spare_disk(node) ? node
+                                                                                         : NULL;
 }
 
 /* Case 40: the worker halts, its disk is not used again: an operator gives it an empty one. */
@@ -77,7 +77,8 @@ void fault_lose_disk(struct world *world)
     struct sim_process *node = pick_victim(world);
     if (node == NULL)
         return;
-    world_trace(world, "fault: %s loses its disk", node->name);
+    world_trace(world, "fault: %s loses its disk%s", node->name,
+                verify_is_whole(world) ? "" : " during a repair");
     ledger_fault(world, LEDGER_FAULT_LOSE_DISK, node, FELT_US);
     fault_kill_node(node, true, 2000000);
     sim_node_lose_disk(node);
@@ -170,7 +171,7 @@ static bool is_recognisable(const struct sim_process *node)
 void fault_restore_disk(struct world *world)
 {
     struct sim_process *node = pick_victim(world);
-    if (node == NULL)
+    if (node == NULL || !verify_is_whole(world))
         return;
     struct sim_disk *disk = sim_node_disk(node);
     if (!disk_has_image(disk)) {

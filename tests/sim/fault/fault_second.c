@@ -1,11 +1,13 @@
 /* A second fault during a repair: while a chain lacks a replica or a stripe has no margin, pieces
- * turn corrupt and sectors unreadable, and in half of these worlds a read takes seconds to fail.
+ * turn corrupt, sectors unreadable and disks fail, and in half of these worlds a read takes seconds
+ * to fail.
  *
  * The budget is per piece, not per cluster: whatever else is broken, any copy may be damaged while
  * one stays intact on a disk that will return (event_corruption.c). Everything then has to heal
  * without an operator. A world without a budget is judged only by what it answers and reports. */
 #include <string.h>
 
+#include "base/features.h"
 #include "config_master/core/state/cm_state.h"
 #include "tests/sim/coding/coding.h"
 #include "tests/sim/event/events.h"
@@ -69,6 +71,37 @@ static bool lacks_replica(struct world *world, const struct plan_row *row)
     return is_short;
 }
 
+/* Another replica serves the chain, and so has every acknowledged write. */
+static bool is_served_without(const struct sim_process *node, const struct cm_chain *chain)
+{
+    const struct plan_row *row = &chain->active;
+    for (uint32_t i = 0; i < row->members_count && !chain->has_decided; i++) {
+        const struct sim_process *other = process_find(node->world, SIM_NODE, row->members[i].node);
+        struct cn_chain_view view;
+        if (other != node && other->is_up && sim_node_core(other) != NULL &&
+            !disk_has_failed(sim_node_disk(other)) &&
+            cn_core_view(sim_node_core(other), row->chain, &view) && view.epoch == row->epoch &&
+            view.role != CN_ROLE_NONE && view.role != CN_ROLE_JOINER && !view.is_syncing &&
+            !view.is_halted)
+            return true;
+    }
+    return false;
+}
+
+bool fault_can_spare_disk(const struct sim_process *node)
+{
+    if (!node->world->options.second_faults)
+        return verify_is_whole(node->world);
+    const struct cm_state *state = verify_leader_state(node->world);
+    if (state == NULL || state->chain_count < node->world->options.chains)
+        return false;
+    for (uint32_t c = 0; c < state->chain_count; c++)
+        if (!is_served_without(node, &state->chains[c]) ||
+            corruption_is_superseded(node->world, &state->chains[c].active))
+            return false;
+    return corruption_can_spare(node) && coding_can_spare(node);
+}
+
 static void scrub(struct world *world, void *subject, uint64_t number)
 {
     (void)subject;
@@ -98,6 +131,10 @@ static void strike(struct world *world, const struct cm_state *state)
         strike_first(world);
     else if (is_repairing && events_once_in(6))
         fault_reads_spoil_sector(events_pick_node());
+    else if (is_repairing && events_once_in(3))
+        fault_lose_disk(world);
+    else if (is_repairing && events_once_in(6) && world->founding_level >= FEATURES_COUNTS)
+        fault_short_walks(world);
     if (has_harmed && events_once_in(2))
         world_plan(world, events_draw(1, SCRUB_MAX_US), scrub, NULL, 0);
 }

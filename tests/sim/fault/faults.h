@@ -154,6 +154,9 @@ void fault_repair_rate_begin(struct world *world);
 /* Before any process of a world starts. */
 void fault_second_init(void);
 void fault_second_begin(struct world *world);
+/* Whether the node's disk may be lost now. With second faults every piece has to stay intact on
+ * another disk. Other worlds wait until nothing at all is missing. */
+bool fault_can_spare_disk(const struct sim_process *node);
 /* The node's disk has a new bad sector. */
 void fault_second_note_sector(const struct sim_process *node);
 /* How many reads of the node have met a bad sector of this store, or of its snapshot. */

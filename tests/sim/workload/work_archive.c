@@ -306,7 +306,8 @@ static void read_ends(struct job *job, enum err err)
     if (is_lost && !object->is_destroyed)
         expect_set_aside(object);
     bool is_named = archive.world->options.is_unbudgeted && job->tries_left == 1 &&
-                    corruption_is_reported(archive.world, job->chain);
+                    (corruption_is_reported(archive.world, job->chain) ||
+                     coding_is_reported(archive.world, slice_of_text(object->key)));
     if (err == ERR_OK || is_lost || is_named) {
         job->object++;
         job->tries_left = LAST_TRIES;
