@@ -19,7 +19,6 @@ static void on_link(struct master *master, const struct transport_event *event, 
     char quoted[512];
     if (change == LINKS_UP) {
         log_info("master_up", "master=%u", peer);
-        master_found(master, peer);
         out.kind = SERVER_EVENT_LINK_UP;
         out.hello = &event->message.u.hello;
         master_step(master, &out);
@@ -32,7 +31,6 @@ static void on_link(struct master *master, const struct transport_event *event, 
         }
         out.kind = SERVER_EVENT_LINK_DOWN;
         master_step(master, &out);
-        master_look_elsewhere(master, peer);
     } else if (event->kind == TRANSPORT_MESSAGE) {
         if (event->message.type == WIRE_REFUSED)
             log_warning("refused_by_master", "master=%u text=%s", peer,
@@ -43,7 +41,7 @@ static void on_link(struct master *master, const struct transport_event *event, 
     }
 }
 
-/* A probe only asks whether its host refuses: the node itself is not disturbed. */
+/* A probe of a node only asks whether its host refuses. One of a master has the id 0 (R221). */
 static void on_probe(struct master *master, const struct transport_event *event)
 {
     if (event->kind == TRANSPORT_OPENED)
@@ -190,8 +188,6 @@ static void on_accepted(struct master *master, const struct transport_event *eve
         return; /* a dial that nobody waits for any more */
     }
     master_step(master, &out);
-    if (event->kind == TRANSPORT_OPENED && server_is_master(master->server, event->conn))
-        master_says(master, out.hello->id, out.hello->address);
 }
 
 void master_on_event(struct master *master, struct transport_event *event)

@@ -53,13 +53,6 @@ struct master {
     struct map plain;    /* conn -> text: clients that are connected without TLS */
     struct seen_table seen;
     struct raft_configuration linked;
-    struct raft_configuration reached;   /* itself, no other master, by the last link */
-    struct raft_configuration told;      /* by masters, of themselves: they are dialed there */
-    struct raft_configuration told_next; /* the same while they were reached elsewhere */
-    struct {
-        bool is_used;        /* --masters names another address than the cluster, and it is tried */
-        uint64_t tried_us;   /* since then */
-    } listed[BOUND_MASTERS]; /* by place in settings->founders */
     struct store_writer *writer;
     struct figures *figures; /* NULL: nobody wants them */
     struct server *server;
@@ -84,11 +77,6 @@ struct master {
  * lasts until the next step. effects.c */
 void master_step(struct master *master, struct server_event *event);
 void master_halt(struct master *master, enum err err, const char *text);
-/* No answer from another master: perhaps it has moved. And where it was found. */
-void master_look_elsewhere(struct master *master, uint32_t id);
-void master_found(struct master *master, uint32_t id);
-/* Another master has connected and says where it is: tried if it is not reached already. */
-void master_says(struct master *master, uint32_t id, struct slice address);
 
 /* inbound.c: one transport event. Releases its message. */
 void master_on_event(struct master *master, struct transport_event *event);

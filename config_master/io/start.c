@@ -391,13 +391,25 @@ static enum err found_store(struct process *process)
     return write_founding(process, NULL, 0);
 }
 
+/* If the cluster knows another one, this master has moved. Not by what it happens to be bound to:
+ * others may reach it by a name, or through a gateway. "": it is not sure. */
+static const char *own_address(const struct master_settings *settings)
+{
+    const char *address = address_of(settings, settings->own.listen);
+    const struct raft_server *self = raft_configuration_find(&settings->founders, settings->own.id);
+    bool is_listed = self != NULL && strcmp(self->address, address) == 0;
+    return settings->own.advertise[0] != '\0' || is_listed ? address : "";
+}
+
 static enum err start_server(struct process *process)
 {
     struct master *master = &process->master;
     struct server_options options = {.disk = master->identity->disk,
                                      .pid = (uint32_t)getpid(),
                                      .features_max = master->settings->features_max,
+                                     .listed = master->settings->founders,
                                      .trace = {.emit = server_trace}};
+    text_format(options.address, sizeof options.address, "%s", own_address(master->settings));
     master_settings_cm(master->settings, &options.cm);
     master_settings_raft(master->settings, &options.raft);
     options.cm.cluster = master->identity->cluster;
@@ -416,16 +428,6 @@ static enum err start_server(struct process *process)
     else
         (void)unlink(path_of(process, "corrupt", path));
     return err;
-}
-
-/* If the cluster knows another one, this master has moved. Not by what it happens to be bound to:
- * others may reach it by a name, or through a gateway. "": it is not sure. */
-static const char *own_address(const struct master_settings *settings)
-{
-    const char *address = address_of(settings, settings->own.listen);
-    const struct raft_server *self = raft_configuration_find(&settings->founders, settings->own.id);
-    bool is_listed = self != NULL && strcmp(self->address, address) == 0;
-    return settings->own.advertise[0] != '\0' || is_listed ? address : "";
 }
 
 static enum err start_network(struct process *process)
@@ -532,9 +534,6 @@ static enum err start(struct process *process)
         err = start_server(process);
     if (err == ERR_OK)
         err = start_network(process);
-    const char *address = own_address(process->master.settings);
-    if (err == ERR_OK && address[0] != '\0')
-        server_found_at(process->master.server, process->master.settings->own.id, address);
     if (err == ERR_OK)
         start_writer(process);
     if (err == ERR_OK)

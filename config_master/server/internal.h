@@ -68,6 +68,19 @@ struct server_peer {
     struct uuid log_disk; /* ... and the disk that it named on that connection */
     struct uuid admitted_disk; /* from which its last message was admitted, and so is answered */
     bool is_recording;         /* a RECORD of it is in the log and not answered */
+    char claimed[BOUND_ADDRESS_BYTES + 1]; /* Its address, by its latest hello; "": none. */
+};
+
+/* Our link to a member or to the joiner (addresses.c). */
+struct server_contact {
+    uint32_t id;                          /* 0: free */
+    char dialed[BOUND_ADDRESS_BYTES + 1]; /* "": other masters have all addresses that we know. */
+    char proven[BOUND_ADDRESS_BYTES + 1]; /* Where it last answered; "": nowhere yet. */
+    uint32_t source;                      /* Where `dialed` comes from. */
+    bool is_up;
+    bool has_failed;  /* An attempt at `dialed` has failed. */
+    bool starts_over; /* The link was lost, or there is a new claim. */
+    uint64_t due_us;  /* Neither the next address nor a probe is tried before. */
 };
 
 /* An addition whose FORGET is not committed yet. */
@@ -90,11 +103,11 @@ struct server {
     struct cm_core *core;
     struct server_identities identities;
     struct server_peer peers[SERVER_PEERS_MAX];
+    struct server_contact contacts[BOUND_MASTERS];
     bool is_recording_self;
     uint64_t forget_index; /* log index of the newest FORGET applied in this life */
     struct server_change changes[SERVER_CHANGES_MAX];
     struct raft_configuration connect;                  /* last told by CONFIGURATION */
-    struct raft_configuration found;                    /* where masters were reached last */
     struct wire_master_info masters[BOUND_MASTERS + 1]; /* last told to the cluster core */
     struct raft_configuration masters_addresses;        /* owns their addresses */
     struct cm_master_store stores[BOUND_MASTERS];       /* last told, one for each of `masters` */
@@ -177,6 +190,18 @@ void server_history_stamp(const struct server *server, struct wire_raft_append *
 /* NULL: never heard of. */
 struct server_peer *server_peer_find(struct server *server, uint32_t id);
 struct server_peer *server_peer_of_conn(struct server *server, uint64_t conn);
+
+/* addresses.c */
+/* A hello of that master, on a connection in either direction. */
+void server_address_claimed(struct server *server, struct server_peer *peer,
+                            const struct wire_hello *hello);
+/* Our link is up, or with hello NULL: it was lost, or an attempt has failed. */
+void server_address_answered(struct server *server, uint32_t master,
+                             const struct wire_hello *hello);
+/* The address that nodes and clients are given for a member. Valid until the next step. */
+const char *server_address_of(struct server *server, const struct raft_server *master);
+/* Emits CONFIGURATION if it has changed, and the probes that are due. */
+void server_addresses_update(struct server *server);
 
 /* masters.c */
 void server_master_connected(struct server *server, uint64_t conn, const struct wire_hello *hello);

@@ -9,14 +9,6 @@ static bool is_connected_rightly(const struct server *server, const struct serve
            server_identity_allows(server, peer->id, &peer->conn_disk);
 }
 
-bool server_is_master(const struct server *server, uint64_t conn)
-{
-    for (uint32_t i = 0; conn != 0 && i < SERVER_PEERS_MAX; i++)
-        if (server->peers[i].conn == conn)
-            return is_connected_rightly(server, &server->peers[i]);
-    return false;
-}
-
 /* The disk in its hello; NULL: no connection to or from it. */
 static const struct uuid *server_peer_disk(const struct server_peer *peer)
 {
@@ -145,10 +137,12 @@ void server_master_connected(struct server *server, uint64_t conn, const struct 
     peer->conn_disk = hello->disk;
     peer->conn_pid = (uint32_t)hello->incarnation;
     peer->conn_levels = levels_of(hello);
+    server_address_claimed(server, peer, hello);
 }
 
 void server_master_link(struct server *server, uint32_t master, const struct wire_hello *hello)
 {
+    server_address_answered(server, master, hello);
     struct server_peer *peer =
         hello == NULL ? server_peer_find(server, master) : make_peer(server, master);
     if (peer == NULL)
@@ -156,6 +150,7 @@ void server_master_link(struct server *server, uint32_t master, const struct wir
     peer->is_linked = hello != NULL;
     if (hello == NULL)
         return;
+    server_address_claimed(server, peer, hello);
     peer->link_id = hello->id;
     peer->link_disk = hello->disk;
     peer->link_pid = (uint32_t)hello->incarnation;
@@ -318,28 +313,14 @@ void server_change_masters(struct server *server, uint64_t id, uint32_t target, 
     server_step_raft(server, &event);
 }
 
-void server_found_at(struct server *server, uint32_t master, const char *address)
-{
-    struct raft_configuration *found = &server->found;
-    struct raft_server *place = raft_configuration_find(found, master);
-    if ((place == NULL && found->count == BOUND_MASTERS) || strlen(address) > BOUND_ADDRESS_BYTES)
-        return;
-    if (place == NULL)
-        place = &found->servers[found->count++];
-    *place = (struct raft_server){.id = master};
-    memcpy(place->address, address, strlen(address));
-}
-
-static uint32_t server_masters_fill(const struct server *server,
-                                    struct raft_configuration *addresses,
+static uint32_t server_masters_fill(struct server *server, struct raft_configuration *addresses,
                                     struct wire_master_info *masters)
 {
     *addresses = *raft_configuration(server->raft);
     for (uint32_t i = 0; i < addresses->count; i++) {
         uint32_t id = addresses->servers[i].id;
-        const struct raft_server *found = raft_configuration_find(&server->found, id);
-        if (found != NULL)
-            addresses->servers[i] = *found;
+        const char *address = server_address_of(server, &addresses->servers[i]);
+        memmove(addresses->servers[i].address, address, strlen(address) + 1);
         const struct server_peer *peer = NULL;
         for (uint32_t j = 0; j < SERVER_PEERS_MAX; j++)
             if (server->peers[j].id == id)
@@ -379,19 +360,6 @@ static uint32_t server_masters_fill(const struct server *server,
     return addresses->count;
 }
 
-/* The members, and the joiner while there is one. */
-static void update_connect(struct server *server)
-{
-    struct raft_configuration connect = *raft_configuration(server->raft);
-    const struct raft_server *joiner = raft_joiner(server->raft);
-    if (joiner != NULL && connect.count < BOUND_MASTERS)
-        connect.servers[connect.count++] = *joiner;
-    if (raft_configuration_equal(&connect, &server->connect))
-        return;
-    server->connect = connect;
-    server_emit(server, SERVER_EFFECT_CONFIGURATION)->configuration = connect;
-}
-
 /* But for match_index, which changes all the time and is looked up when it is asked for. */
 static bool same_master(const struct wire_master_info *a, const struct wire_master_info *b)
 {
@@ -425,7 +393,7 @@ void server_masters_update(struct server *server, bool always)
 {
     if (server->halted)
         return;
-    update_connect(server);
+    server_addresses_update(server);
     struct raft_configuration addresses;
     struct wire_master_info masters[BOUND_MASTERS];
     uint32_t count = server_masters_fill(server, &addresses, masters);

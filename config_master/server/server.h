@@ -33,6 +33,8 @@ struct server_options {
     struct uuid disk;      /* of this master's store */
     uint32_t pid;          /* for status */
     uint32_t features_max; /* the highest level that the cluster may switch on (base/features.h) */
+    char address[BOUND_ADDRESS_BYTES + 1]; /* The one in this master's hello; "": it is not sure. */
+    struct raft_configuration listed;      /* Where its operator says that the masters are. */
     struct trace trace;
 };
 
@@ -52,7 +54,7 @@ enum server_event_kind {
     SERVER_EVENT_DISCONNECTED, /* conn */
     SERVER_EVENT_RECEIVE,      /* conn, message: from an accepted connection, whatever its role */
     SERVER_EVENT_LINK_UP,      /* master, hello: our own connection to that master is open */
-    SERVER_EVENT_LINK_DOWN,    /* master */
+    SERVER_EVENT_LINK_DOWN,    /* master: it was lost, or an attempt has failed */
     SERVER_EVENT_RECEIVE_LINK, /* master, message: came back on our own connection to it */
     SERVER_EVENT_STORED,       /* token, err: a STORE was fsynced, or the disk is lost */
     SERVER_EVENT_NODE_REFUSED, /* id = node: its host refused the connection of a PROBE */
@@ -79,8 +81,9 @@ enum server_effect_kind {
     SERVER_EFFECT_SEND_MASTER,   /* to, conn, message: on our connection to that master if it is up,
                                     else on the accepted connection conn (0: then it is lost) */
     SERVER_EFFECT_STORE,         /* token, batch: apply and fsync, then STORED; in order */
-    SERVER_EFFECT_CONFIGURATION, /* configuration: keep connections to these masters (but us) */
-    SERVER_EFFECT_PROBE,         /* id = node, address: try to connect; refused -> NODE_REFUSED */
+    SERVER_EFFECT_CONFIGURATION, /* configuration: keep connections to these masters, there */
+    SERVER_EFFECT_PROBE,         /* id = node or 0, address: exchange hellos and close; refused ->
+                                    NODE_REFUSED */
     SERVER_EFFECT_HALT,          /* text: say it and end the process */
 };
 
@@ -131,11 +134,6 @@ void server_free(struct server *server);
  * entries that were never committed. Writes nothing. Errors as raft_new() and cm_state_apply(). */
 enum err server_stored_state(const struct server_options *options, const struct kv *kv,
                              struct buf **ret_state);
-/* Whether another master of this cluster, with its own disk, is at the other end. */
-bool server_is_master(const struct server *server, uint64_t conn);
-/* Where a master really is, when the configuration says something else: told to nodes and clients.
- * Of others it is where they were reached, not what they say; of itself a master has to say it. */
-void server_found_at(struct server *server, uint32_t master, const char *address);
 /* This master's current certificate and its end in seconds since 1970: told to the others and to
  * status. Zeros: it has none. */
 void server_set_certificate(struct server *server, struct id128 serial, uint64_t end_s);

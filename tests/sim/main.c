@@ -107,6 +107,11 @@ static bool is_quiet(struct world *world)
     return verify_is_quiet(world, &missing);
 }
 
+static bool are_addresses_right(struct world *world)
+{
+    return fault_addresses_are_right(world, &missing);
+}
+
 static bool are_events_finished(struct world *world)
 {
     (void)world;
@@ -248,6 +253,8 @@ static void live(struct world *world, struct outcome *outcome)
     if (outcome->quiet_after_us > LATE_US)
         world_cost(world, "the cluster has healed only %llu s after the last fault",
                    (unsigned long long)(outcome->quiet_after_us / 1000000));
+    if (world->options.swaps && !wait_until(world, are_addresses_right, LATE_US))
+        world_fail(world, "R221: %s", text_cstr(&missing));
     coding_note_outdated_stubs(world);
     if (world->options.hosts)
         hosts_verify(world);
@@ -572,6 +579,7 @@ static int usage(void)
         "     --alone: no master reaches one of the clients in every world\n"
         "     --drains: nodes are drained and come again in every world\n"
         "     --hosts: nodes share hosts and have unequal disks in every world\n"
+        "     --swaps: masters and nodes get each other's addresses in every world\n"
         "     --narrow: links are narrow now and then in every world\n"
         "     --bad-reads: nodes have unreadable sectors and failing reads in every world\n"
         "     --second-faults: pieces and sectors go bad during repairs in every world\n"
@@ -669,6 +677,8 @@ int main(int argc, char **argv)
             wanted.drains = true;
         else if (strcmp(argv[i], "--hosts") == 0)
             wanted.hosts = true;
+        else if (strcmp(argv[i], "--swaps") == 0)
+            wanted.swaps = true;
         else if (strcmp(argv[i], "--narrow") == 0)
             wanted.narrow = true;
         else if (strcmp(argv[i], "--bad-reads") == 0)

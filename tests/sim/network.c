@@ -507,8 +507,8 @@ static void dial_arrives(struct world *world, void *subject, uint64_t number)
     bool is_cut = target == NULL || target->host_is_down ||
                   network_is_blocked(world, dial->process, target) ||
                   network_is_blocked(world, target, dial->process);
-    if (!is_cut && !target->is_up) {
-        dial_failed(dial, true);
+    if (!is_cut && (!target->is_up || target == dial->process)) {
+        dial_failed(dial, !target->is_up);
         mem_free(dial);
         return;
     }
@@ -618,6 +618,17 @@ void network_end_lossy(struct world *world)
     while ((conn = map_next(&world->conns, &cursor, NULL)) != NULL) {
         if (conn->has_lost && conn->sides[0].process->kind == SIM_CLIENT)
             world_plan(world, 1, peer_notices, NULL, conn->id);
+    }
+}
+
+void network_end_misled(struct sim_process *process)
+{
+    struct world *world = process->world;
+    for (uint32_t i = 0; process->is_up && i < process->links_count; i++) {
+        const struct conn *conn = conn_find(world, process->links[i].conn);
+        if (conn != NULL && conn->sides[1].process->kind == SIM_MASTER &&
+            conn->sides[1].process != process_at(world, process->links[i].address))
+            world_plan(world, 1, break_off, NULL, conn->id);
     }
 }
 

@@ -35,6 +35,7 @@ struct sim_process *process_new(struct world *world, enum sim_kind kind, uint32_
     list_init(&process->inbox);
     text_format(process->name, sizeof process->name, "%s%u", kinds[kind], id);
     text_format(process->address, sizeof process->address, "%s:7000", process->name);
+    memcpy(process->reached_at, process->address, sizeof process->address);
     world->processes[world->processes_count++] = process;
     return process;
 }
@@ -76,7 +77,7 @@ struct sim_process *process_find(struct world *world, enum sim_kind kind, uint32
 struct sim_process *process_at(struct world *world, const char *address)
 {
     for (uint32_t i = 0; i < world->processes_count; i++) {
-        if (strcmp(world->processes[i]->address, address) == 0)
+        if (strcmp(world->processes[i]->reached_at, address) == 0)
             return world->processes[i];
     }
     return NULL;
@@ -312,6 +313,13 @@ static void link_is_down(struct sim_process *process, struct sim_link *link)
                    process, process->generation << 16 | index);
 }
 
+/* D186. Only nodes and clients know masters by address alone. */
+static bool is_wrong_peer(const struct sim_process *process, const struct sim_item *item)
+{
+    return (item->hello.role == WIRE_ROLE_NODE || process->kind == SIM_MASTER) &&
+           item->hello.id != item->link;
+}
+
 /* Keeps the links' books, then lets the driver see the item. */
 static void links_item(struct sim_process *process, struct sim_item *item)
 {
@@ -324,6 +332,10 @@ static void links_item(struct sim_process *process, struct sim_item *item)
         /* Of an earlier connection: it is gone. */
         if (link == NULL || link->attempt != item->token || !link->is_wanted)
             return;
+        if (item->kind == SIM_ITEM_UP && is_wrong_peer(process, item)) {
+            network_close(process->world, link->conn, process);
+            item->kind = SIM_ITEM_DOWN;
+        }
         if (item->kind == SIM_ITEM_UP)
             link->state = SIM_LINK_UP;
         if (item->kind == SIM_ITEM_MESSAGE && link->state != SIM_LINK_UP)

@@ -160,6 +160,9 @@ struct sim_options choose_options(const struct sim_options *wanted, uint64_t see
         options.hosts = false;
         return options;
     }
+    /* In none of the worlds that were pinned without it. */
+    options.swaps =
+        wanted->swaps || (seed % 317 >= 169 && seed % 317 < 195 && !is_regression(seed));
     choose_second_faults(wanted, &options);
     if (!choose_large(wanted, &options))
         choose_coding(wanted, &options);

@@ -82,10 +82,11 @@ struct sim_options {
     bool donors;           /* R148: removed disks return, whatever the seed says */
     bool narrow;           /* links are narrow now and then (bandwidth.c) */
     bool overload;         /* they always are, and there is no other fault */
-    bool bad_reads;        /* R131, R132: reads of nodes fail (fault_reads.h) */
-    bool second_faults;    /* during repairs (fault_second.c) */
-    bool is_unbudgeted;    /* they may destroy every copy of a piece: only safety is judged */
-    uint32_t check_every;  /* the cores' deep checks: every so many steps; 0 = 1 */
+    bool swaps;         /* R221: masters and nodes get each other's addresses (fault_addresses.c) */
+    bool bad_reads;     /* R131, R132: reads of nodes fail (fault_reads.h) */
+    bool second_faults; /* during repairs (fault_second.c) */
+    bool is_unbudgeted; /* they may destroy every copy of a piece: only safety is judged */
+    uint32_t check_every; /* the cores' deep checks: every so many steps; 0 = 1 */
 
     const struct topic *topic; /* NULL: none (topic.h) */
     bool snapshots;            /* of the buckets of its workloads */
@@ -229,6 +230,9 @@ struct sim_item {
     enum err err;
 };
 
+/* The peer of a master's link that only exchanges hellos. */
+enum { SIM_LINK_PROBE = 1000 };
+
 enum sim_link_state { SIM_LINK_IDLE, SIM_LINK_DIALING, SIM_LINK_UP };
 
 /* A connection that a process keeps to a peer of its choice. */
@@ -257,7 +261,8 @@ struct sim_process {
     uint32_t number; /* in world->processes */
     uint32_t host;   /* processes of one host share partitions: number of the first of them */
     char name[16];
-    char address[SIM_ADDRESS_BYTES];
+    char address[SIM_ADDRESS_BYTES];    /* that it advertises */
+    char reached_at[SIM_ADDRESS_BYTES]; /* the same, unless DNS is stale */
     const struct sim_process_ops *ops;
     void *self; /* the driver's own */
     struct wire_hello hello;
@@ -347,6 +352,8 @@ bool network_is_blocked(const struct world *world, const struct sim_process *fro
 /* No stream loses a message and goes on: clients' connections that have end. What nodes and masters
  * lose they have to notice themselves (R9); a client's poll may be patient. */
 void network_end_lossy(struct world *world);
+/* Ends the connections that the process has dialed to a name which now leads elsewhere. */
+void network_end_misled(struct sim_process *process);
 void network_release(struct world *world);
 /* Some of the connections that the process dialed stall and then end at its side; what it sent on
  * them meanwhile arrives all the same, perhaps after what it sends on the next one. */

@@ -40,7 +40,7 @@ static uint64_t patience_us(const struct sim_options *options)
 static struct server_options options_of(const struct sim_master *master)
 {
     const struct sim_process *process = master->process;
-    return (struct server_options){
+    struct server_options options = {
         .raft = {.id = process->id,
                  .election_min_us = 300000,
                  .election_max_us = 600000,
@@ -75,6 +75,18 @@ static struct server_options options_of(const struct sim_master *master)
         .features_max = process->world->features_max[process->id],
         .trace = process->trace,
     };
+    text_format(options.address, sizeof options.address, "%s", process->address);
+    /* As `catena server` does, it lists each running master under the name that has answered. */
+    for (uint32_t id = 1; process->world->options.swaps && id <= process->world->options.masters;
+         id++) {
+        const struct sim_process *other = process_find(process->world, SIM_MASTER, id);
+        if (!other->is_up)
+            continue;
+        struct raft_server *listed = &options.listed.servers[options.listed.count++];
+        listed->id = id;
+        text_format(listed->address, sizeof listed->address, "%s", other->reached_at);
+    }
+    return options;
 }
 
 /* Takes the batch over. */
@@ -143,8 +155,6 @@ static void connect_masters(struct sim_master *master, const struct raft_configu
     }
     master->peers_count = 0;
     for (uint32_t i = 0; i < wanted->count; i++) {
-        if (wanted->servers[i].id == process->id)
-            continue;
         master->peers[master->peers_count++] = wanted->servers[i].id;
         process_link(process, wanted->servers[i].id, wanted->servers[i].address);
     }
@@ -181,7 +191,10 @@ static void run_effect(struct sim_master *master, struct server_effect *effect)
         connect_masters(master, &effect->configuration);
         return;
     case SERVER_EFFECT_PROBE:
-        process_probe(process, effect->address, effect->id);
+        if (effect->id == 0)
+            process_link(process, SIM_LINK_PROBE, effect->address);
+        else
+            process_probe(process, effect->address, effect->id);
         return;
     case SERVER_EFFECT_HALT:
         world_fail(process->world, "%s halts: %s", process->name, effect->text);
@@ -213,6 +226,7 @@ static void master_start(struct sim_process *process)
         .incarnation = process->generation,
         .disk = master->disk_uuid,
         .software = slice_of_text("sim"),
+        .address = slice_of_text(process->address),
         .features = FEATURES_KNOWN,
         .features_max = process->world->features_max[process->id],
     };
@@ -251,6 +265,10 @@ static void master_item(struct sim_process *process, struct sim_item *item)
     struct server_event event = {.conn = item->conn};
     if (master->restorer != NULL) {
         sim_restorer_item(master->restorer, item);
+        return;
+    }
+    if (item->conn == 0 && item->link == SIM_LINK_PROBE) {
+        process_unlink(process, SIM_LINK_PROBE);
         return;
     }
     switch (item->kind) {

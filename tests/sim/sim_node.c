@@ -70,7 +70,8 @@ struct sim_node {
     uint64_t links_due_us;                    /* when the core is told of its links again */
     uint64_t return_paths[SIM_NODES_MAX + 1]; /* as in chainnode/io/load/peers.h */
     /* Which master leads, as chainnode/io/masters.c sees it. */
-    uint32_t leader; /* master id, 0 = unknown */
+    uint32_t leader;                        /* master id, 0 = unknown */
+    uint32_t answered[SIM_MASTERS_MAX + 1]; /* the master on each link */
     uint64_t confirmed_until_us;
     struct wire_message last;
     uint32_t last_sent; /* bit per master */
@@ -121,14 +122,24 @@ static void forget_leader(struct sim_node *node, uint32_t master)
     node->confirmed_until_us = 0;
 }
 
+/* The link on which that master has answered last, or else the one that was meant for it. */
+static uint32_t link_to(const struct sim_node *node, uint32_t master)
+{
+    for (uint32_t link = 1; master != 0 && link <= SIM_MASTERS_MAX; link++)
+        if (node->answered[link] == master && process_link_is_up(node->process, MASTER_LINK + link))
+            return link;
+    return master;
+}
+
 /* True if the core should see it. */
 static bool hear_master(struct sim_node *node, uint32_t master, const struct wire_message *message)
 {
     if (message->type == WIRE_REFUSED &&
         (message->u.refused.err == ERR_NOT_LEADER || message->u.refused.err == ERR_NO_LEADER)) {
         forget_leader(node, master);
-        if (message->u.refused.leader != 0)
-            pass_to(node, message->u.refused.leader);
+        uint32_t hint = link_to(node, message->u.refused.leader);
+        if (hint != 0)
+            pass_to(node, hint);
         else
             pass_to_all(node);
         return false;
@@ -527,6 +538,8 @@ static void on_link(struct sim_node *node, struct sim_item *item)
         uint32_t master = item->link - MASTER_LINK;
         if (item->kind == SIM_ITEM_DOWN)
             forget_leader(node, master);
+        if (item->kind == SIM_ITEM_UP)
+            node->answered[master] = item->hello.id;
         if (item->kind == SIM_ITEM_UP && node->process->local_us >= node->confirmed_until_us)
             pass_to(node, master);
         if (item->kind != SIM_ITEM_MESSAGE || !hear_master(node, master, &item->message))

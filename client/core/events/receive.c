@@ -122,7 +122,7 @@ static void receive_refused(struct cl_core *core, struct peer *peer,
     if (err == ERR_BUSY)
         window_refused(core, request);
     if (err == ERR_NOT_LEADER || err == ERR_NO_LEADER)
-        route_note_leader(core, peer, refused->leader, refused->leader_address);
+        route_note_leader(core, peer, false, refused->leader, refused->leader_address);
     if (request->op->internal == OP_INTERNAL_STEP) {
         member_of(request->op)->blamed_part = refused->part;
         member_of(request->op)->absence = refused->absence;

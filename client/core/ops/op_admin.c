@@ -113,7 +113,8 @@ void admin_receive(struct cl_core *core, struct request *request,
     enum err err = err_is_valid(reply->err) ? (enum err)reply->err : ERR_PROTOCOL;
     bool is_status = op->in.kind == CL_OP_ADMIN && op->in.admin_op == WIRE_ADMIN_STATUS;
     if (err == ERR_NOT_LEADER || err == ERR_NO_LEADER || is_status)
-        route_note_leader(core, request->peer, reply->leader, leader_address(reply));
+        route_note_leader(core, request->peer, err == ERR_OK && reply->value == reply->leader,
+                          reply->leader, leader_address(reply));
     else
         core->leader = request->peer;
     if (is_status && err == ERR_OK && asks_leader_too(core, op, reply)) {

@@ -28,7 +28,7 @@ struct peer *route_master(struct cl_core *core)
     return NULL;
 }
 
-void route_note_leader(struct cl_core *core, struct peer *peer, uint32_t leader,
+void route_note_leader(struct cl_core *core, struct peer *peer, bool is_leader, uint32_t leader,
                        struct slice leader_address)
 {
     struct peer *hint = NULL;
@@ -37,8 +37,15 @@ void route_note_leader(struct cl_core *core, struct peer *peer, uint32_t leader,
     for (uint32_t i = 0; hint == NULL && leader != 0 && i < core->map.masters_count; i++)
         if (core->map.masters[i].master == leader)
             hint = peer_master_at(core, slice_of_text(core->map.masters[i].address));
-    if (hint != NULL)
+    if (hint != NULL) {
+        hint->named_as = leader;
         core->leader = hint;
-    else if (core->leader == peer)
+    } else if (core->leader == peer) {
         core->leader = NULL;
+    }
+    /* R222: the address that is given for this leader has led to a follower. */
+    if (!is_leader && leader != 0 && peer->named_as == leader) {
+        core->leader = NULL;
+        core->leader = route_master(core);
+    }
 }

@@ -11,8 +11,8 @@ uint32_t route_target(const struct cl_core *core, const struct op *op);
  */
 struct peer *route_master(struct cl_core *core);
 /* Takes the hint of a master that may not be the leader itself. Without a usable hint, that master
- * no longer counts as the leader. */
-void route_note_leader(struct cl_core *core, struct peer *peer, uint32_t leader,
+ * no longer counts as the leader. If hints lead in a circle, the masters are asked in turn. */
+void route_note_leader(struct cl_core *core, struct peer *peer, bool is_leader, uint32_t leader,
                        struct slice leader_address);
 
 #endif

@@ -58,6 +58,7 @@ struct peer {
     /* holder.c */
     uint64_t probe_us; /* not 0: it was slow with fragments, and is avoided until then */
     /* masters only */
+    uint32_t named_as;      /* the id of the leader for which a hint last gave this address */
     uint64_t watch_request; /* 0 = none outstanding */
     uint64_t watch_sent_us;
     bool is_watch_late; /* another master may be asked for the first map */

@@ -181,7 +181,8 @@ static void chore_step(struct world *world, void *subject, uint64_t number)
         chore_later(chore, world_draw(world, 1000, 1000000));
         return;
     case CHORE_MASTER_ADD:
-        text_format(chore->address, sizeof chore->address, "master%u:7000", chore->other);
+        text_format(chore->address, sizeof chore->address, "%s",
+                    process_find(chore->world, SIM_MASTER, chore->other)->address);
         ask(chore, WIRE_ADMIN_MASTER_ADD, chore->other, 0, chore->address);
         return;
     case CHORE_NODE_DRAIN:

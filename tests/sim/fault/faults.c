@@ -124,6 +124,7 @@ void faults_begin(struct world *world)
     coding_operator_begin(world);
     coding_faults_begin(world);
     fault_reboots_begin(world);
+    fault_addresses_begin(world);
     fault_second_begin(world);
     events_begin(world);
 }
@@ -133,6 +134,7 @@ void faults_end(struct world *world)
     faults.is_over = true;
     world->kill_plan.is_armed = false;
     fault_network_heals(world);
+    fault_addresses_end(world);
     world->link_bytes_per_s = 0;
     fault_disks_heal(world);
     fault_reads_end();

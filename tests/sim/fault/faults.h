@@ -117,6 +117,12 @@ void fault_add_master_again(struct sim_process *master);
 void fault_roles(struct world *world);
 void fault_chores_end(struct world *world);
 
+/* fault_addresses.c */
+void fault_addresses_begin(struct world *world);
+void fault_addresses_end(struct world *world);
+/* R221. False: a master that follows the leader gives a wrong address for one that runs. */
+bool fault_addresses_are_right(struct world *world, struct text *ret_wrong);
+
 /* fault_donors.c */
 /* For a node that was drained and removed. False: not in this world. */
 bool fault_donor_returns(struct sim_process *node);

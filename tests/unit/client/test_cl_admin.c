@@ -53,6 +53,31 @@ START_TEST(a_leader_at_an_unknown_address_is_dialed)
 }
 END_TEST
 
+/* R222. Both followers give the leader's address as their own, or as that of the other one. */
+START_TEST(hints_that_lead_in_a_circle_do_not_hide_the_leader)
+{
+    static const char *const addresses[] = {"10.0.0.1:1", "10.0.0.2:1"};
+    for (uint32_t shift = 0; shift < 2; shift++) {
+        struct bench *b = bench_new();
+        admin(b, 1, WIRE_ADMIN_INIT_CHAINS);
+        refuse_with_leader(b, expect_sent(b, WIRE_ADMIN), "10.0.0.3:1");
+        bench_advance(b, 5000);
+        refuse_with_leader(b, expect_sent(b, WIRE_ADMIN), addresses[0]);
+        bench_up(b, bench_master(2));
+        struct bench_sent *sent = NULL;
+        for (int tries = 0; tries < 6 && (sent == NULL || sent->peer != bench_master(2)); tries++) {
+            if (sent != NULL)
+                refuse_with_leader(b, sent, addresses[(sent->peer - bench_master(0) + shift) % 2]);
+            for (int ms = 0; ms < 1000 && count_sent(b, WIRE_ADMIN) == 0; ms++)
+                bench_advance(b, 1000);
+            sent = expect_sent(b, WIRE_ADMIN);
+        }
+        ck_assert_uint_eq(sent->peer, bench_master(2));
+        bench_free(b);
+    }
+}
+END_TEST
+
 START_TEST(without_a_leader_the_masters_are_asked_in_turn)
 {
     struct bench *b = bench_new();
@@ -568,6 +593,7 @@ int main(void)
         a_hint_leads_to_the_leader_with_the_same_nonce,
         a_leader_at_an_unknown_address_is_dialed,
         without_a_leader_the_masters_are_asked_in_turn,
+        hints_that_lead_in_a_circle_do_not_hide_the_leader,
         a_refusal_by_the_leader_is_reported_with_its_text,
         a_refusal_is_not_definite_while_another_copy_may_take_effect,
         what_has_to_happen_first_is_waited_for_and_named,

@@ -181,6 +181,45 @@ START_TEST(a_host_changes_its_name_only_on_evidence)
 }
 END_TEST
 
+/* R223 */
+START_TEST(a_host_that_is_down_is_replaced_only_by_one_that_joined_at_its_address)
+{
+    struct catena_master masters[] = {{201, "b:7000", true, true, 0},
+                                      {301, "c:7000", false, true, 0},
+                                      {101, "a:7000", false, false, 0}};
+    struct catena_node nodes[] = {{.node = 101, .state = "down", .address = "a:7002"},
+                                  {.node = 401, .state = "alive", .address = "a:7002"}};
+    const struct catena_cluster view = {
+        .masters = masters, .master_count = 3, .nodes = nodes, .node_count = 2};
+    const uint32_t own[] = {401};
+    const struct membership_facts facts = {.state = &state,
+                                           .survey = &survey,
+                                           .view = &view,
+                                           .self = {"a", PORT},
+                                           .node_ids = own,
+                                           .disk_count = 1};
+    uint32_t id = 0;
+    survey.list.count = 0;
+    state = (struct host_state){.number = 4};
+    host_state_rename(&state, "a");
+    ck_assert(membership_master_change(&facts, &id) == MEMBERSHIP_REMOVE_MASTER && id == 101);
+    ck_assert(membership_is_replaced(&facts, &nodes[0]));
+
+    nodes[0].address =
+        "e:7002"; /* that host had moved on, and the log still has its first address */
+    ck_assert_int_eq(membership_master_change(&facts, &id), MEMBERSHIP_NOTHING);
+
+    nodes[0].address = "a:7002";
+    state = (struct host_state){.number = 4, .name = "d"};
+    host_state_rename(&state, "a");
+    host_state_rename(&state, "a");
+    host_state_encode(&state, &why);
+    ck_assert(host_state_decode(slice_of_text(text_cstr(&why)), &state));
+    ck_assert_int_eq(membership_master_change(&facts, &id), MEMBERSHIP_NOTHING);
+    ck_assert(!membership_is_replaced(&facts, &nodes[0]));
+}
+END_TEST
+
 START_TEST(a_master_that_lost_its_disk_is_removed_and_comes_back_under_a_new_id)
 {
     struct catena_master masters[] = {{201, "b:7000", true, true, 0},
@@ -485,6 +524,7 @@ SUITE_MAIN("peers_decisions", only_a_cluster_with_a_master_here_suspends_a_singl
            a_disk_of_another_host_donates_only_if_that_host_has_let_it_go,
            replicas_wait_for_space_but_readiness_does_not,
            a_master_that_lost_its_disk_is_removed_and_comes_back_under_a_new_id,
+           a_host_that_is_down_is_replaced_only_by_one_that_joined_at_its_address,
            two_hosts_shed_a_master_and_one_that_stays_takes_over,
            only_the_host_that_ends_the_quorum_orders_a_stop,
            replicas_grow_once_and_never_against_the_operator,

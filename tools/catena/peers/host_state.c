@@ -29,6 +29,7 @@ static const struct field fields[] = {
     FIELD("last-master", FIELD_NUMBER, state.last_master_id),
     FIELD("grown-to", FIELD_NUMBER, state.grown_to),
     FIELD("name", FIELD_STRING, state.name),
+    FIELD("first-name", FIELD_STRING, state.first_name),
     FIELD("domain", FIELD_STRING, state.domain),
     FIELD("masters", FIELD_STRING, state.masters),
     FIELD("authority-generation", FIELD_NUMBER, state.progress.generation),
@@ -152,6 +153,13 @@ bool host_state_decode(struct slice bytes, struct host_state *ret_state)
         return false;
     *ret_state = greeting.state;
     return true;
+}
+
+void host_state_rename(struct host_state *state, const char *name)
+{
+    if (state->first_name[0] == '\0' && strcmp(state->name, name) != 0)
+        memcpy(state->first_name, state->name, sizeof state->first_name);
+    text_format(state->name, sizeof state->name, "%s", name);
 }
 
 uint32_t host_next_id(uint32_t number, uint32_t last)

@@ -44,16 +44,17 @@ struct authority_progress {
 };
 
 struct host_state {
-    uint32_t sequence;              /* of the copies in the directories, the highest is current */
-    uint32_t phase;                 /* enum host_phase */
-    struct uuid cluster;            /* a HOST_NEW host has one if only its state files were lost */
-    uint32_t number;                /* unique in the cluster; 0: none yet */
-    uint32_t last_node_id;          /* the id most recently given to a disk */
-    uint32_t last_master_id;        /* the id most recently given to a master */
-    uint32_t grown_to;              /* the highest replication factor that the founder has chosen */
-    char name[PEER_NAME_SIZE];      /* by which other hosts reach it; "": not known */
-    char domain[PEER_ADDRESS_SIZE]; /* the failure domain of its nodes */
-    char masters[HOST_MASTERS_SIZE];     /* their last known addresses */
+    uint32_t sequence;         /* of the copies in the directories, the highest is current */
+    uint32_t phase;            /* enum host_phase */
+    struct uuid cluster;       /* a HOST_NEW host has one if only its state files were lost */
+    uint32_t number;           /* unique in the cluster; 0: none yet */
+    uint32_t last_node_id;     /* the id most recently given to a disk */
+    uint32_t last_master_id;   /* the id most recently given to a master */
+    uint32_t grown_to;         /* the highest replication factor that the founder has chosen */
+    char name[PEER_NAME_SIZE]; /* by which other hosts reach it; "": not known */
+    char first_name[PEER_NAME_SIZE]; /* the name with which it joined; "": it never had another */
+    char domain[PEER_ADDRESS_SIZE];  /* the failure domain of its nodes */
+    char masters[HOST_MASTERS_SIZE]; /* their last known addresses */
     char authority[HOST_AUTHORITY_SIZE]; /* with its private key; during a replacement, the old one
                                             follows */
     struct authority_progress progress;
@@ -76,6 +77,8 @@ bool host_state_decode(struct slice bytes, struct host_state *ret_state);
 void greeting_encode(const struct greeting *greeting, struct text *out);
 bool greeting_decode(struct slice bytes, struct greeting *ret_greeting);
 
+/* Sets the name, and remembers the first one. */
+void host_state_rename(struct host_state *state, const char *name);
 /* The id of this host that follows `last`, or its first one. They wrap around. */
 uint32_t host_next_id(uint32_t number, uint32_t last);
 /* The part of authority_merge_state() that does not concern the authority. */

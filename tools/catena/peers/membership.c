@@ -95,10 +95,14 @@ static bool leads(const struct membership_facts *facts)
     return facts->master_id != 0 && leader_of(facts->view) == facts->master_id;
 }
 
+/* R223. Whoever had this host's address before is its former self only if the host has joined with
+ * that address. One that it got later may be that of a host which is merely down. */
 static bool is_own_address(const struct membership_facts *facts, size_t offset, const char *address)
 {
     char own[PEER_ADDRESS_SIZE];
-    return strcmp(peer_address(&facts->self, offset, own), address) == 0;
+    const char *first = facts->state->first_name;
+    return (first[0] == '\0' || strcmp(first, facts->self.name) == 0) &&
+           strcmp(peer_address(&facts->self, offset, own), address) == 0;
 }
 
 static bool has_joined(const struct membership_facts *facts, const struct contact *contact)
@@ -188,33 +192,6 @@ static enum membership_change shed_master(const struct membership_facts *facts)
                                                                        : MEMBERSHIP_NOTHING;
 }
 
-enum membership_change membership_master_change(const struct membership_facts *facts,
-                                                uint32_t *ret_id)
-{
-    const struct catena_cluster *view = facts->view;
-    if (leader_of(view) == 0 || count_usable_nodes(view, facts->state->number) == 0)
-        return MEMBERSHIP_NOTHING;
-    if (facts->is_master_corrupt && !leads(facts))
-        return MEMBERSHIP_SET_MASTER_ASIDE;
-    for (size_t i = 0; i < view->master_count; i++) {
-        const struct catena_master *master = &view->masters[i];
-        bool was_here = master->master / HOST_IDS == facts->state->number ||
-                        is_own_address(facts, PEERS_PORT_MASTER, master->address);
-        if (was_here && master->master != facts->master_id && !master->is_reachable) {
-            *ret_id = master->master;
-            return PLANTED(R70_LOST_MASTER_RESTARTED) ? MEMBERSHIP_START_MASTER
-                                                      : MEMBERSHIP_REMOVE_MASTER;
-        }
-    }
-    *ret_id = facts->master_id;
-    if (!is_next_master(facts))
-        return shed_master(facts);
-    if (facts->master_id != 0)
-        return MEMBERSHIP_ADD_MASTER;
-    *ret_id = host_next_id(facts->state->number, facts->state->last_master_id);
-    return MEMBERSHIP_START_MASTER;
-}
-
 /* A host that lost all its disks has a new number. Its old nodes are known by their addresses. */
 static bool is_former_number(const struct membership_facts *facts, uint32_t host)
 {
@@ -229,6 +206,43 @@ static bool is_former_number(const struct membership_facts *facts, uint32_t host
                 return true;
     }
     return false;
+}
+
+/* A master's address in the log never changes, so those of its host's nodes count first. */
+static bool was_master_here(const struct membership_facts *facts,
+                            const struct catena_master *master)
+{
+    uint32_t host = master->master / HOST_IDS;
+    if (host == facts->state->number || is_former_number(facts, host))
+        return true;
+    return (host == 0 || !host_stays(facts->view, host)) &&
+           is_own_address(facts, PEERS_PORT_MASTER, master->address);
+}
+
+enum membership_change membership_master_change(const struct membership_facts *facts,
+                                                uint32_t *ret_id)
+{
+    const struct catena_cluster *view = facts->view;
+    if (leader_of(view) == 0 || count_usable_nodes(view, facts->state->number) == 0)
+        return MEMBERSHIP_NOTHING;
+    if (facts->is_master_corrupt && !leads(facts))
+        return MEMBERSHIP_SET_MASTER_ASIDE;
+    for (size_t i = 0; i < view->master_count; i++) {
+        const struct catena_master *master = &view->masters[i];
+        if (master->master != facts->master_id && !master->is_reachable &&
+            was_master_here(facts, master)) {
+            *ret_id = master->master;
+            return PLANTED(R70_LOST_MASTER_RESTARTED) ? MEMBERSHIP_START_MASTER
+                                                      : MEMBERSHIP_REMOVE_MASTER;
+        }
+    }
+    *ret_id = facts->master_id;
+    if (!is_next_master(facts))
+        return shed_master(facts);
+    if (facts->master_id != 0)
+        return MEMBERSHIP_ADD_MASTER;
+    *ret_id = host_next_id(facts->state->number, facts->state->last_master_id);
+    return MEMBERSHIP_START_MASTER;
 }
 
 bool membership_is_replaced(const struct membership_facts *facts, const struct catena_node *node)

@@ -240,7 +240,7 @@ static bool is_name_given(const struct peers *peers)
  * another host may get it later. */
 static void assign_names(const struct peers *peers, struct host_state *next)
 {
-    text_format(next->name, sizeof next->name, "%s", host_current_name(peers));
+    host_state_rename(next, host_current_name(peers));
     if (peers->options->host != NULL)
         text_format(next->domain, sizeof next->domain, "%s", peers->options->host);
     else if (next->domain[0] == '\0' && is_name_given(peers) && !peer_name_is_loopback(next->name))

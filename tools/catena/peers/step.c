@@ -105,7 +105,7 @@ static bool resolves(const char *name)
 static void follow_name(struct peers *peers)
 {
     struct host_state next = peers->state;
-    text_format(next.name, sizeof next.name, "%s", host_current_name(peers));
+    host_state_rename(&next, host_current_name(peers));
     const struct peer before = host_self(peers);
     if (strcmp(next.name, peers->state.name) == 0)
         return;

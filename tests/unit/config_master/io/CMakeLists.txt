@@ -6,5 +6,3 @@ target_compile_definitions(cm_rights PRIVATE PAGE="${CMAKE_SOURCE_DIR}/docs/refe
 catena_unit_test(cm_disk LIBS catena_master_io catena_test_files)
 target_link_options(cm_disk PRIVATE -Wl,--wrap=kv_store_write_many,--wrap=kv_store_close)
 catena_unit_test(cm_store_pair SOURCES ../../store/unreadable/bad_sectors.c LIBS catena_master_io catena_test_files)
-catena_unit_test(cm_moved LIBS catena_master_io)
-target_link_options(cm_moved PRIVATE -Wl,--wrap=links_is_up,--wrap=links_set,--wrap=server_found_at)
