@@ -2,7 +2,7 @@
 integration_script(mount mount.sh 600 ${bin} 1 -m unittest -v mount_files mount_hosts mount_model mount_failures.Quick mount_access)
 integration_script(mount_contents mount.sh 600 ${bin} 1 -m unittest -v mount_contents mount_versions)
 integration_script(mount_renames mount.sh 600 ${bin} 1 -m unittest -v mount_renames.Quick mount_renames.Atomic mount_scans mount_command
-                   mount_snapshots)
+                   mount_renames.Elsewhere mount_snapshots)
 integration_script(tree_model mount.sh 600 ${bin} 1 -m tree_model 1 1 3)
 
 # The only test of real processes that .ci/run repeats under the thread sanitizer.

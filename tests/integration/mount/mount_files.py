@@ -94,6 +94,11 @@ class Files(TwoHosts):
             os.link(self.a / "f", self.a / "g")
         with open(self.a / "f", "r+b") as file, fails(errno.ENODEV):
             mmap.mmap(file.fileno(), 0)
+        with open(self.a / "f", "r+b") as file:
+            with fails(errno.ENODEV):
+                mmap.mmap(file.fileno(), 0, prot=mmap.PROT_READ)
+            with mmap.mmap(file.fileno(), 0, flags=mmap.MAP_PRIVATE, prot=mmap.PROT_READ) as memory:
+                self.assertEqual(memory[:], b"mapped")
         with open(self.a / "f", "rb") as file, mmap.mmap(file.fileno(), 0, prot=mmap.PROT_READ) as memory:
             self.assertEqual(memory[:], b"mapped")
         with fails(errno.ENOSPC):

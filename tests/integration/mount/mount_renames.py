@@ -133,6 +133,62 @@ class Quick(Case):
         self.assertEqual(self.versions().count("a/g"), 3)
 
 
+class Elsewhere(Case):
+    """Another host renames the private directory job, while programs here are in job/sub."""
+
+    def setUp(self):
+        super().setUp()
+        self.here, self.there = self.mount(), self.mount()
+        (self.there / "job").mkdir(0o700)
+        (self.there / "job/sub").mkdir(0o750)
+
+    def enter(self, name):
+        descriptor = os.open(self.here / name, os.O_RDONLY)
+        self.addCleanup(os.close, descriptor)
+        return descriptor
+
+    def rename(self):
+        os.rename(self.there / "job", self.there / "moved")
+        renamed = time.monotonic()
+        until("what this host knows has expired", lambda: time.monotonic() > renamed + 1.1)
+
+    def test_nothing_is_made_under_the_old_name(self):
+        put(self.bucket, "job/implied/f")
+        put(self.bucket, "outside")
+        directories = [self.enter(name) for name in ("job/implied", "job/sub", "job")]
+        self.rename()
+        before = keys(self.bucket)
+        for directory in directories:
+            with fails(errno.ESTALE):
+                os.rename(self.here / "outside", "new", dst_dir_fd=directory)
+            with fails(errno.ESTALE):
+                os.open("new", os.O_CREAT | os.O_WRONLY, dir_fd=directory)
+            with fails(errno.ESTALE):
+                os.mkdir("new", dir_fd=directory)
+            with fails(errno.ESTALE):
+                os.chmod(directory, 0o755)
+        self.assertEqual(keys(self.bucket), before)
+        (self.here / "job").mkdir()
+        (self.here / "job/new").write_text("the name is free")
+
+    def test_unsaved_files_keep_their_directories_private(self):
+        (self.there / "job/sub/old").write_text("old")
+        for name in ("old", "new"):
+            with open(self.here / "job/sub" / name, "wb", 0) as file:
+                file.write(b"secret")
+                self.rename()
+            with Mount(self.bucket) as fresh:
+                self.assertEqual((fresh / "job/sub" / name).read_text(), "secret")
+                self.assertEqual([(fresh / d).stat().st_mode for d in ("job", "job/sub")], [0o40700, 0o40750])
+            run("rm", "-r", self.there / "moved")
+
+    def test_directory_that_loses_only_its_marker_stays(self):
+        directory = self.enter("job")
+        s3.request("DELETE", self.bucket, "job/")
+        until("the marker is missed", lambda: os.stat(directory).st_mode == 0o40755)
+        os.mkdir("new", dir_fd=directory)
+
+
 class Atomic(Case):
     """From feature level 9 on."""
 

@@ -137,7 +137,9 @@ static int try_put(struct fs *fs, struct inode *inode, struct slice key)
 static int store_once(struct fs *fs, struct inode *inode, struct slice key, unsigned conflicts)
 {
     bool is_done = false;
-    int error = settle_doubt(fs, inode, key, &is_done);
+    int error = inode->stored.exists ? 0 : fs_confirm_directory(fs, inode->parent);
+    if (error == 0)
+        error = settle_doubt(fs, inode, key, &is_done);
     if (error == 0 && !is_done) {
         error = try_append(fs, inode, key, conflicts);
         if (error == ENOTSUP)

@@ -12,7 +12,8 @@ static int find(struct request *request, struct place place, struct inode **inod
     fs_leave(fs);
     int error = store_find(&fs->store, &request->claim.paths[0], &is_directory, &object);
     fs_enter(fs);
-    bool was_directory = *inode != NULL && S_ISDIR((*inode)->file.mode);
+    bool was_directory =
+        *inode != NULL && (*inode)->state == INODE_LINKED && S_ISDIR((*inode)->file.mode);
     if (error == 0 && was_directory && (is_directory || fs_has_unsaved_child(fs, *inode)))
         error = fs_adopt(fs, *inode, is_directory ? &object : &(struct object){0}, asked_us);
     else if (error == 0 && (is_directory || object.exists))

@@ -56,6 +56,8 @@ int op_names_make(struct request *request, struct place place, mode_t mode, cons
     struct fs *fs = request->fs;
     struct object object = {0};
     int error = claim_for_change(request, &place, 1, false);
+    if (error == 0)
+        error = fs_confirm_directory(fs, place.parent);
     if (error != 0)
         return error;
     /* The inode of a directory outlives it; that of a file is there only if the file is. */
@@ -285,6 +287,8 @@ static void on_rename(fuse_req_t kernel, fuse_ino_t parent, const char *name, fu
     int error = flags == 0 || flags == RENAME_NOREPLACE
                     ? claim_for_change(&request, places, 2, true)
                     : EINVAL;
+    if (error == 0)
+        error = fs_confirm_directory(request.fs, places[1].parent);
     if (error == 0)
         error = rename_claimed(&request, places, flags == 0);
     request_end_status(&request, error);

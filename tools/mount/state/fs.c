@@ -201,6 +201,70 @@ bool fs_is_trusted(const struct fs *fs, const struct inode *inode)
            clock_boot_us() - inode->checked_us < (is_watched ? FS_WATCHED_TRUST_US : FS_TRUST_US);
 }
 
+static int stat_key(struct fs *fs, const struct path *key, struct object *ret_object)
+{
+    fs_leave(fs);
+    int error = store_stat(&fs->store, path_slice(key), ret_object);
+    fs_enter(fs);
+    return error;
+}
+
+static bool has_unsaved_below(const struct fs *fs, const struct inode *directory)
+{
+    LIST_FOREACH (node, &fs->unsaved) {
+        const struct inode *above = CONTAINER_OF(node, struct inode, unsaved)->parent;
+        while (above != NULL && above != directory)
+            above = above->parent;
+        if (above != NULL)
+            return true;
+    }
+    return false;
+}
+
+/* Its marker is gone. If its content is too, another host has renamed or removed it, and a new file
+ * would bring the name back with the default mode. Unsaved files bring it back with its own. */
+static int miss_marker(struct fs *fs, struct inode *directory)
+{
+    struct path path;
+    struct store_directory found;
+    if (!inode_path(&fs->inodes, directory, &path))
+        return ESTALE;
+    fs_leave(fs);
+    int error = store_find_directory(&fs->store, &path, &found);
+    fs_enter(fs);
+    object_release(&found.marker);
+    if (error != 0 || found.exists)
+        return error;
+    if (!has_unsaved_below(fs, directory)) {
+        inode_unlink(&fs->inodes, directory, INODE_STALE);
+        directory->parent->complete_until_us = 0;
+        return ESTALE;
+    }
+    for (; error == 0 && directory != NULL; directory = directory->parent) {
+        if (!directory->has_marker)
+            continue;
+        directory->has_marker = false;
+        error = fs_keep_directory(fs, directory);
+        directory->has_marker = true;
+    }
+    return error;
+}
+
+int fs_confirm_directory(struct fs *fs, struct inode *directory)
+{
+    struct path key;
+    struct object marker = {0};
+    while (directory != fs->inodes.root && !directory->has_marker)
+        directory = directory->parent;
+    if (directory == fs->inodes.root || fs_is_trusted(fs, directory))
+        return 0;
+    int error = fs_key(fs, directory, &key) ? stat_key(fs, &key, &marker) : ESTALE;
+    if (error == 0 && !marker.exists)
+        error = miss_marker(fs, directory);
+    object_release(&marker);
+    return error;
+}
+
 int fs_refresh(struct fs *fs, struct inode *inode)
 {
     struct path key;
@@ -210,9 +274,13 @@ int fs_refresh(struct fs *fs, struct inode *inode)
     if (!fs_key(fs, inode, &key))
         return ESTALE;
     uint64_t asked_us = clock_boot_us();
-    fs_leave(fs);
-    int error = store_stat(&fs->store, path_slice(&key), &object);
-    fs_enter(fs);
+    int error = stat_key(fs, &key, &object);
+    if (error == 0 && !object.exists && S_ISDIR(inode->file.mode) && inode->has_marker &&
+        inode != fs->inodes.root) {
+        error = miss_marker(fs, inode);
+        if (error == 0)
+            error = stat_key(fs, &key, &object);
+    }
     if (error == 0)
         error = fs_adopt(fs, inode, &object, asked_us);
     object_release(&object);
@@ -281,11 +349,14 @@ int fs_keep_directory(struct fs *fs, struct inode *directory)
     if (directory->has_marker || directory == fs->inodes.root || !fs_key(fs, directory, &key))
         return 0;
     file.identity = random_seed(); /* it had that of its name, which a later one will have too */
-    struct store_put put = {.key = path_slice(&key), .file = &file, .is_move = true};
+    struct buf *meta = buf_ref(directory->stored.meta); /* of a marker that another host took */
+    struct store_put put = {
+        .key = path_slice(&key), .file = &file, .old_meta = buf_slice(meta), .is_move = true};
     fs_leave(fs);
     int error = store_put(&fs->store, &put, &made);
     fs_enter(fs);
     object_release(&made);
+    buf_unref(meta);
     directory->has_marker = error == 0 || error == STORE_CONFLICT;
     return directory->has_marker ? 0 : error;
 }

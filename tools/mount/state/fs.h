@@ -73,6 +73,9 @@ bool fs_is_trusted(const struct fs *fs, const struct inode *inode);
 int fs_refresh(struct fs *fs, struct inode *inode);
 /* The same if it is not trusted. A file that is gone stays what it was. */
 int fs_freshen(struct fs *fs, struct inode *inode);
+/* Before a new object is put into the directory, with a claim on that object's path. ESTALE:
+ * another host has renamed or removed the directory. Waits, unless it is trusted. */
+int fs_confirm_directory(struct fs *fs, struct inode *directory);
 /* Makes the kernel ask again for attributes that have changed. Not for an inode whose attributes
  * are about to be sent: the kernel would take that answer for an old one. Waits. */
 void fs_tell_kernel(struct fs *fs, struct inode *inode);
