@@ -547,9 +547,13 @@ static void drain(struct daemon *daemon)
 static void repeat_ready(const struct daemon *daemon)
 {
     int fd = (int)daemon->options.ready_fd;
-    if (daemon->options.repeats_ready && fd != 0 &&
-        gw_readiness_is_serving(daemon->gateway.readiness) && fcntl(fd, F_SETFL, O_NONBLOCK) == 0)
+    if (!daemon->options.repeats_ready || fd == 0 || fcntl(fd, F_SETFL, O_NONBLOCK) != 0)
+        return;
+    bool has_answered = http_server_has_answered(daemon->server);
+    if (gw_readiness_is_serving(daemon->gateway.readiness))
         (void)dprintf(fd, "serving\n");
+    else if (has_answered)
+        (void)dprintf(fd, "answering\n");
 }
 
 static void serve(struct daemon *daemon, const sigset_t *signals)

@@ -115,7 +115,8 @@ enum args_outcome options_read(struct options *options, int argc, char **argv, s
         {"ready-fd", ARGS_U32, &options->ready_fd, "0", 0, 1024, false, "FD",
          "write one line to this descriptor when ready to serve; 0: none"},
         {"ready-repeat", ARGS_BOOL, &options->repeats_ready, "false", 0, 0, false, NULL,
-         "write another line to --ready-fd in every second in which requests succeed"},
+         "write to --ready-fd each second: serving if requests succeed, else answering if any is "
+         "answered"},
     };
     const struct args_spec spec = {
         .program = "catena-gateway",

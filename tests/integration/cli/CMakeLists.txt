@@ -25,6 +25,7 @@ integration_script(server_settings server.sh 600 long ${bin} keys admin_right wa
 integration_script(server_mounts server.sh 600 long ${bin} disk_fails not_mounted subvolumes values_dirs)
 integration_script(server_emptied server.sh 600 long ${bin} emptied folders_deleted emptied_in_scrub)
 integration_script(server_chains_wait server.sh 400 long ${bin} chains_wait)
+integration_script(server_gateway_hangs server.sh 600 long ${bin} gateway_hangs)
 integration_script(server_addresses server.sh 300 long ${bin} addresses)
 integration_script(server_disks server.sh 600 long ${bin} bad_directories disks_change node_removed master_lost full_disk
                    restore_left_over crowded)

@@ -21,6 +21,37 @@ case_crowded() {
     stop server
 }
 
+# Two servers, since each case takes a minute. The second one's gateway only refuses, with no connection to spare.
+case_gateway_hangs() {
+    local i gateway began clients=()
+    catena server --chains 4 --s3-listen 127.0.0.1:9333 --admin-listen 127.0.0.1:9334 --health-listen 127.0.0.1:9335 \
+        --cluster-port 9000 --gateway-option connections=8 crowded >crowded.out 2>crowded.log &
+    pid_of["crowded"]=$!
+    until_true 60 "the crowded server is ready" grep event=server_ready crowded.log
+    for i in $(seq 8); do
+        curl -s --rate 5/s '127.0.0.1:9333/absent/key?n=[1-3000]' >/dev/null &
+        clients+=($!)
+    done
+    until_true 60 "its probe is crowded out" grep 'server_waiting.*gateway to answer' crowded.log
+
+    export CATENA_SERVER=$PWD/a
+    serve a
+    store_files
+    gateway=$(child gateway)
+    kill -STOP "$gateway"
+    began=$SECONDS
+    until_true 200 "the gateway is restarted" is_replaced gateway "$gateway"
+    [ $((SECONDS - began)) -ge 60 ] || complain "it was restarted after $((SECONDS - began)) s"
+    await ready
+    check_files
+    is "1 4" "$(grep -c 'event=process_hung name=gateway' log) $(grep -c event=process_started log)"
+    ! grep event=process_hung crowded.log || complain "a gateway that answers was killed"
+    kill "${clients[@]}"
+    stop server
+    stop crowded
+    unset CATENA_SERVER
+}
+
 case_restore_left_over() {
     disk a && disk b && disk c
     serve a b c && store_files && stop server

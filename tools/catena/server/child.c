@@ -14,6 +14,8 @@ enum {
     RESTART_MIN_MS = 100,
     RESTART_MAX_MS = 10000,
     STABLE_MS = 10000, /* after so long a run, the delay starts from its minimum again */
+    SILENCE_LOOK_MS = 500,
+    PAUSE_MS = 1500, /* between two looks: this process did not run */
 };
 
 static void close_fd(int *fd)
@@ -86,13 +88,16 @@ void child_read_ready(struct child *child, uint64_t now_ms)
     ssize_t length = read(child->process.ready_fd, line, sizeof line);
     if (length == 0)
         close_fd(&child->process.ready_fd);
-    if (length > 0 && child->is_ready)
-        child->serving_ms = now_ms;
-    else if (length > 0)
+    if (length <= 0)
+        return;
+    child_note_probe(child, true, now_ms);
+    if (!child->is_ready) {
         text_clear(&child->error);
-    if (length > 0 && !child->is_ready)
         text_format(child->announcement, sizeof child->announcement, "%.*s", (int)length, line);
-    if (length > 0 && child->kill_ms == 0)
+    } else if (memmem(line, (size_t)length, "serving", strlen("serving")) != NULL) {
+        child->serving_ms = now_ms;
+    }
+    if (child->kill_ms == 0)
         child->is_ready = child->was_ready = true;
 }
 
@@ -130,6 +135,30 @@ static void start(struct child *child, uint64_t now_ms)
     log_info("process_started", "name=%s pid=%d", child->name, (int)child->process.pid);
 }
 
+void child_note_probe(struct child *child, bool is_answered, uint64_t now_ms)
+{
+    if (is_answered || !child->is_ready)
+        child->silence_seen_ms = child->silent_ms = 0;
+    else if (child->silence_seen_ms == 0)
+        child->silence_seen_ms = now_ms;
+}
+
+/* D261. Its end then counts as a crash. */
+static uint64_t count_silence(struct child *child, uint64_t now_ms)
+{
+    if (child->silence_seen_ms == 0 || !child->is_ready)
+        return UINT64_MAX;
+    if (now_ms - child->silence_seen_ms < PAUSE_MS)
+        child->silent_ms += now_ms - child->silence_seen_ms;
+    child->silence_seen_ms = now_ms;
+    if (child->silent_ms < CHILD_SILENCE_MAX_MS)
+        return now_ms + SILENCE_LOOK_MS;
+    log_warning("process_hung", "name=%s pid=%d", child->name, (int)child->process.pid);
+    (void)kill(child->process.pid, SIGKILL);
+    child->silence_seen_ms = child->silent_ms = 0;
+    return UINT64_MAX;
+}
+
 uint64_t child_tend(struct child *child, uint64_t now_ms, uint32_t stop_timeout_ms)
 {
     if (child->process.pid == 0 && child->is_wanted && now_ms >= child->next_start_ms)
@@ -138,7 +167,7 @@ uint64_t child_tend(struct child *child, uint64_t now_ms, uint32_t stop_timeout_
         return child->is_wanted ? child->next_start_ms : UINT64_MAX;
     if (child->kill_ms == 0) {
         if (child->is_wanted && child->restarts_done == child->restarts_wanted)
-            return UINT64_MAX;
+            return count_silence(child, now_ms);
         (void)kill(child->process.pid, child->has_lost_disk ? SIGUSR1 : SIGTERM);
         child->is_ready = false;
         child->kill_ms = now_ms + stop_timeout_ms;

@@ -7,7 +7,7 @@
 #include "tools/catena/common/words.h"
 #include "tools/catena/local_cluster/local_cluster.h"
 
-enum { CHILD_LINE_BYTES = 4096 };
+enum { CHILD_LINE_BYTES = 4096, CHILD_SILENCE_MAX_MS = 60000 };
 
 struct child {
     /* What the caller wants. */
@@ -21,8 +21,10 @@ struct child {
     /* The running process. */
     struct spawned process;
     bool is_ready;
-    char announcement[256]; /* the start of the line with which it said so */
-    uint64_t serving_ms;    /* when it last wrote a further line (--ready-repeat); 0: never */
+    char announcement[256];   /* the start of the line with which it said so */
+    uint64_t serving_ms;      /* when it last wrote "serving" (--ready-repeat); 0: never */
+    uint64_t silence_seen_ms; /* when its silence was last counted; 0: it answers */
+    uint64_t silent_ms;       /* how long that has lasted, without this process's own pauses */
     uint32_t restarts_done;
     uint64_t started_ms;
     uint64_t kill_ms;  /* it has got SIGTERM, and gets SIGKILL then; 0: it has not */
@@ -41,6 +43,9 @@ void child_init(struct child *child, enum local_role role);
 /* Starts, stops or kills the process as needed, and returns when to call again at the latest. The
  * process is killed when the calling thread ends. */
 uint64_t child_tend(struct child *child, uint64_t now_ms, uint32_t stop_timeout_ms);
+/* The outcome of a probe. After CHILD_SILENCE_MAX_MS without an answer or a line on its ready
+ * descriptor, child_tend() kills the process. */
+void child_note_probe(struct child *child, bool is_answered, uint64_t now_ms);
 /* If the process has got SIGTERM, the next child_tend() kills it. */
 void child_hurry(struct child *child, uint64_t now_ms);
 /* Call these when the descriptor is readable. */

@@ -84,7 +84,7 @@ static void publish(struct server *server, const char *why)
 void *gateway_probe_run(void *context)
 {
     struct server *server = context;
-    const struct child *gateway = &server->children[SERVER_GATEWAY];
+    struct child *gateway = &server->children[SERVER_GATEWAY];
     uint64_t due_us = 0;
     server_lock(server);
     while (server->stop_deadline_ms == 0) {
@@ -103,6 +103,9 @@ void *gateway_probe_run(void *context)
         server_unlock(server);
         bool is_answered = ask(announcement, why);
         server_lock(server);
+        child_note_probe(gateway, is_answered, clock_ms());
+        if (!is_answered)
+            server_wake_supervisor(server);
         if (!is_answered && gateway->serving_ms != 0 &&
             clock_ms() < gateway->serving_ms + SERVING_MS)
             why[0] = '\0'; /* its connections are all in use */

@@ -3,8 +3,8 @@
 #ifndef CATENA_TOOLS_CATENA_SERVER_GATEWAY_PROBE_H
 #define CATENA_TOOLS_CATENA_SERVER_GATEWAY_PROBE_H
 
-/* context: the struct server. Keeps its `gateway_waits_for` current, and returns at its shutdown.
- */
+/* context: the struct server. Keeps its `gateway_waits_for` current, reports its silence, and
+ * returns at its shutdown. */
 void *gateway_probe_run(void *context);
 
 #endif

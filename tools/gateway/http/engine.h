@@ -71,7 +71,8 @@ struct http_server {
     int fd; /* listening; -1 after draining began (the first loop's thread closes it) */
     atomic_bool is_draining;
     atomic_uint active;
-    atomic_uint wakes_due; /* loops that a thread will still wake */
+    atomic_bool has_answered; /* since http_server_has_answered() last asked */
+    atomic_uint wakes_due;    /* loops that a thread will still wake */
     atomic_uint connections;
     atomic_uint refused;                /* requests, for want of places */
     atomic_uint_fast64_t buffers_bytes; /* of bodies that come in */

@@ -184,6 +184,9 @@ static enum http_wire_result send_some(struct http_exchange *exchange, const voi
     enum http_wire_result result =
         http_wire_write(&exchange->connection->wire, bytes, length, is_last, ret_written);
     exchange->bytes_sent += *ret_written;
+    atomic_bool *has_answered = &exchange->connection->loop->server->has_answered;
+    if (*ret_written > 0 && !atomic_load(has_answered))
+        atomic_store(has_answered, true);
     return result;
 }
 

@@ -93,6 +93,8 @@ bool http_server_renew(struct http_server *server, const char *certificate, cons
 /* Refuses new connections, ends each connection with its next response. */
 void http_server_drain(struct http_server *server);
 uint32_t http_server_active(const struct http_server *server); /* exchanges under way */
+/* Whether any bytes of an answer were sent since the last call. */
+bool http_server_has_answered(struct http_server *server);
 /* Cuts what is under way. NULL is allowed. */
 void http_server_free(struct http_server *server);
 

@@ -105,6 +105,11 @@ uint32_t http_server_active(const struct http_server *server)
     return atomic_load(&server->active);
 }
 
+bool http_server_has_answered(struct http_server *server)
+{
+    return atomic_exchange(&server->has_answered, false);
+}
+
 void http_server_free(struct http_server *server)
 {
     if (server != NULL)
