@@ -204,7 +204,8 @@ struct cl_submit {
 enum cl_event_kind {
     CL_EVENT_TICK,
     CL_EVENT_PEER_UP,   /* peer, features, is_local: a connection to it is established */
-    CL_EVENT_PEER_DOWN, /* peer, err, text: it ended, or an attempt failed */
+    CL_EVENT_PEER_DOWN, /* peer, err, text: it ended, or an attempt failed. message, or NULL: the
+                           hello of another server that has answered there */
     CL_EVENT_RECEIVE,   /* peer, message */
     CL_EVENT_SUBMIT,    /* submit */
     CL_EVENT_CANCEL, /* op: ends with CANCELLED or OUTCOME_UNKNOWN; unknown numbers are ignored */

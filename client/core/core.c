@@ -113,6 +113,8 @@ void cl_core_step(struct cl_core *core, const struct cl_event *event, struct cl_
         break;
     case CL_EVENT_PEER_DOWN:
         connection_down(core, event->peer, event->err, event->text);
+        if (event->message != NULL)
+            receive_other_hello(core, event->peer, &event->message->u.hello);
         break;
     case CL_EVENT_RECEIVE:
         PRE(event->message != NULL);

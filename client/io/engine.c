@@ -266,8 +266,10 @@ static void handle_event(struct catena_client *client, struct transport_event *n
     case LINKS_DOWN:
     case LINKS_DOWN_REFUSED:
         event.kind = CL_EVENT_PEER_DOWN;
-        if (network->kind == TRANSPORT_OPENED)
+        if (network->kind == TRANSPORT_OPENED) {
             event.err = ERR_UNREACHABLE;
+            event.message = &network->message;
+        }
         (void)step(client, &event, true);
         break;
     case LINKS_NOTHING:

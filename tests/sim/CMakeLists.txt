@@ -72,6 +72,11 @@ foreach(seed 3212000548 3212003410 3312200179 3714000551 3715000169
   add_test(NAME sim_seed_${seed} COMMAND catena-sim --seed ${seed})
   set_tests_properties(sim_seed_${seed} PROPERTIES TIMEOUT 120 LABELS sim)
 endforeach()
+# R222: all nodes swap their IP addresses while no master reaches a client.
+foreach(seed 1094 1179)
+  add_test(NAME sim_swaps_${seed} COMMAND catena-sim --seed ${seed} --swaps)
+  set_tests_properties(sim_swaps_${seed} PROPERTIES TIMEOUT 120 LABELS sim)
+endforeach()
 # A full node frees a few bytes of fragments, which must not keep its replicas from leaving.
 add_test(NAME sim_coding_4356 COMMAND catena-sim --seed 4356 --coding)
 set_tests_properties(sim_coding_4356 PROPERTIES TIMEOUT 120 LABELS sim)

@@ -35,6 +35,9 @@ struct sim_process *process_new(struct world *world, enum sim_kind kind, uint32_
     list_init(&process->inbox);
     text_format(process->name, sizeof process->name, "%s%u", kinds[kind], id);
     text_format(process->address, sizeof process->address, "%s:7000", process->name);
+    if (world->options.has_dhcp)
+        text_format(process->address, sizeof process->address, "10.0.%u.%u:7000", (unsigned)kind,
+                    id);
     memcpy(process->reached_at, process->address, sizeof process->address);
     world->processes[world->processes_count++] = process;
     return process;

@@ -163,6 +163,7 @@ struct sim_options choose_options(const struct sim_options *wanted, uint64_t see
     /* In none of the worlds that were pinned without it. */
     options.swaps =
         wanted->swaps || (seed % 317 >= 169 && seed % 317 < 195 && !is_regression(seed));
+    options.has_dhcp = options.swaps && seed / 2 % 2 == 1;
     choose_second_faults(wanted, &options);
     if (!choose_large(wanted, &options))
         choose_coding(wanted, &options);

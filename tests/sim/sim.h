@@ -83,6 +83,7 @@ struct sim_options {
     bool narrow;           /* links are narrow now and then (bandwidth.c) */
     bool overload;         /* they always are, and there is no other fault */
     bool swaps;         /* R221: masters and nodes get each other's addresses (fault_addresses.c) */
+    bool has_dhcp;      /* in such a world, addresses have no names */
     bool bad_reads;     /* R131, R132: reads of nodes fail (fault_reads.h) */
     bool second_faults; /* during repairs (fault_second.c) */
     bool is_unbudgeted; /* they may destroy every copy of a piece: only safety is judged */
@@ -212,7 +213,7 @@ enum sim_item_kind {
     SIM_ITEM_ACCEPTED, /* conn, hello */
     SIM_ITEM_CLOSED,   /* conn: an accepted connection ended */
     SIM_ITEM_UP,       /* link, hello */
-    SIM_ITEM_DOWN,     /* link, refused */
+    SIM_ITEM_DOWN,     /* link, refused; hello if a wrong peer has answered */
     SIM_ITEM_MESSAGE,  /* conn (accepted) or link, message */
     SIM_ITEM_STORED,   /* token, err */
     SIM_ITEM_REFUSED,  /* token: the address of that probe refused the connection */

@@ -177,6 +177,7 @@ static void client_stop(struct sim_process *process)
 static void client_item(struct sim_process *process, struct sim_item *item)
 {
     struct cl_event event = {.peer = item->link};
+    struct wire_message hello;
     switch (item->kind) {
     case SIM_ITEM_UP:
         event.kind = CL_EVENT_PEER_UP;
@@ -188,6 +189,8 @@ static void client_item(struct sim_process *process, struct sim_item *item)
         event.kind = CL_EVENT_PEER_DOWN;
         event.err = ERR_UNREACHABLE;
         event.text = item->refused ? "connection refused" : "connection lost";
+        hello = (struct wire_message){.type = WIRE_HELLO, .u.hello = item->hello};
+        event.message = item->hello.id != 0 ? &hello : NULL;
         break;
     case SIM_ITEM_MESSAGE:
         event.kind = CL_EVENT_RECEIVE;

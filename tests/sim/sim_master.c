@@ -106,7 +106,7 @@ static void bootstrap(struct sim_master *master)
     for (uint32_t i = 0; i < founders.count; i++) {
         founders.servers[i].id = i + 1;
         text_format(founders.servers[i].address, sizeof founders.servers[i].address,
-                    "master%u:7000", i + 1);
+                    world->options.has_dhcp ? "10.0.0.%u:7000" : "master%u:7000", i + 1);
     }
     struct kv_batch *batch = kv_batch_new();
     server_bootstrap(batch, &founders);

@@ -132,6 +132,21 @@ static void receive_refused(struct cl_core *core, struct peer *peer,
     retry_refused(core, request, err, refused->text, is_newer);
 }
 
+/* R222. If all nodes have swapped addresses, only their hellos can tell a client without a master.
+ * An answer under a name proves nothing, because DNS may be stale. */
+void receive_other_hello(struct cl_core *core, uint32_t peer_id, const struct wire_hello *hello)
+{
+    const struct peer *peer = peer_find(core, peer_id);
+    if (peer == NULL || hello->role != WIRE_ROLE_NODE || peer_has_master(core) ||
+        (peer->address[0] != '[' && peer->address[strspn(peer->address, "0123456789.:")] != '\0'))
+        return;
+    const struct wire_node_info found = {.node = hello->id,
+                                         .incarnation = hello->incarnation,
+                                         .address = slice_of_text(peer->address)};
+    if (map_install_addresses(core, &found, 1))
+        reroute_all(core);
+}
+
 void receive_message(struct cl_core *core, uint32_t peer_id, const struct wire_message *message)
 {
     struct peer *peer = peer_find(core, peer_id);

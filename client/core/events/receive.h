@@ -6,5 +6,7 @@
 
 /* Ignores messages from servers that are not up, and answers to requests that were freed. */
 void receive_message(struct cl_core *core, uint32_t peer_id, const struct wire_message *message);
+/* Another server has answered at the peer's address. */
+void receive_other_hello(struct cl_core *core, uint32_t peer_id, const struct wire_hello *hello);
 
 #endif

@@ -8,11 +8,6 @@
 
 enum { PAUSE_MAX_US = 6000000, DOWN_MAX_US = 1500000, STALE_MAX_US = 6000000, REDIAL_US = 1000000 };
 
-static bool has_names(const struct world *world)
-{
-    return world->options.seed / 2 % 2 == 0;
-}
-
 /* Gives `a` the address of `b`, and the other way round. Both are down afterwards. */
 static void swap(struct sim_process *a, struct sim_process *b)
 {
@@ -29,7 +24,7 @@ static void swap(struct sim_process *a, struct sim_process *b)
             process_kill(both[i], true);
             fault_start_later(both[i], DOWN_MAX_US);
         }
-        if (!has_names(a->world))
+        if (a->world->options.has_dhcp)
             memcpy(both[i]->address, both[i]->reached_at, sizeof reached_at);
     }
 }
@@ -71,14 +66,14 @@ static void next_swap(struct world *world, void *subject, uint64_t number)
     (void)number;
     if (faults.is_over)
         return;
-    uint64_t stale_us = has_names(world) ? world_draw(world, 1, STALE_MAX_US) : 0;
+    uint64_t stale_us = world->options.has_dhcp ? 0 : world_draw(world, 1, STALE_MAX_US);
     if (!faults.is_held && !events_hold_faults()) {
         uint64_t kinds = world_draw(world, 1, 3);
         if ((kinds & 1U) != 0)
             shuffle(world, SIM_MASTER);
         if ((kinds & 2U) != 0)
             shuffle(world, SIM_NODE);
-        if (has_names(world))
+        if (!world->options.has_dhcp)
             world_plan(world, stale_us, refresh_names, NULL, 0);
     }
     world_plan(world, stale_us + world_draw(world, 1, PAUSE_MAX_US), next_swap, NULL, 0);
@@ -92,7 +87,7 @@ void fault_addresses_begin(struct world *world)
 
 void fault_addresses_end(struct world *world)
 {
-    if (world->options.swaps && has_names(world))
+    if (world->options.swaps && !world->options.has_dhcp)
         refresh_names(world, NULL, 0);
 }
 

@@ -133,6 +133,27 @@ START_TEST(a_node_that_moved_is_found_where_it_is)
 }
 END_TEST
 
+/* R222 */
+START_TEST(a_node_that_answers_for_another_is_at_that_address)
+{
+    uint32_t chain, tail;
+    struct bench *b = bench_without_tail(&chain, &tail);
+    uint32_t other = tail % 3 + 1;
+    struct wire_message hello = {.type = WIRE_HELLO};
+    hello.u.hello = (struct wire_hello){.role = WIRE_ROLE_NODE, .id = other, .incarnation = 2};
+    struct cl_event down = {.kind = CL_EVENT_PEER_DOWN, .peer = tail, .message = &hello};
+    const struct cl_node *moved = map_get(&cl_core_map(b->core)->nodes, other);
+    const struct cl_node *dialed = map_get(&cl_core_map(b->core)->nodes, tail);
+    bench_step(b, &down);
+    ck_assert_str_ne(moved->address, dialed->address); /* a master will tell */
+    bench_down(b, bench_master(0));
+    bench_down(b, bench_master(1));
+    bench_step(b, &down);
+    ck_assert_str_eq(moved->address, dialed->address);
+    bench_free(b);
+}
+END_TEST
+
 START_TEST(halves_of_a_chain_are_found)
 {
     uint32_t chain, tail;
@@ -219,6 +240,7 @@ int main(void)
         a_member_that_is_late_takes_nothing_back,
         members_that_the_map_does_not_name_are_found,
         a_node_that_moved_is_found_where_it_is,
+        a_node_that_answers_for_another_is_at_that_address,
         halves_of_a_chain_are_found,
         a_chunk_is_found_in_a_half_that_no_master_told_of,
         an_answer_that_takes_long_asks_nobody,
