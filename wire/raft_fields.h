@@ -29,7 +29,8 @@
     F(UUID, witness, 0)      /* another master's disk, as the sender's log records it (D11) */     \
     F(U32, scrub_order, 0)   /* a new value makes the receiver scrub its directory; 0: no order */ \
     F(U64, command_index, 0) /* of a command at or before previous_index, or 0 (R153) */           \
-    F(U64, command_term_id, 0) /* the upper 62 bits of that command's term id; 0: none */
+    F(U64, command_term_id, 0) /* the upper 62 bits of that command's term id; 0: none */          \
+    F(U64, clock_jump_ms, 0)   /* for the next leader's status (R218) */
 
 #define WIRE_FIELDS_raft_appended(F)                                                               \
     F(U64, term, 0)                                                                                \

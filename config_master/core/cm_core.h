@@ -79,6 +79,7 @@ struct cm_clocks {
     uint64_t high_ms;
     uint32_t farthest; /* the master whose clock is farthest from both, and what that shows */
     uint64_t farthest_ms;
+    uint64_t jump_ms; /* what the last leader had as cm_core_clock_jump_ms(); set in any case */
 };
 
 /* A server that this master refused because its certificate is revoked or outside its dates. */
@@ -157,6 +158,8 @@ uint32_t cm_core_scrub_order(const struct cm_core *core);
 const struct cm_state *cm_core_state(const struct cm_core *core);
 /* For the simulator's oracles: the running time (R128); of a follower, the committed time. */
 uint64_t cm_core_running_ms(const struct cm_core *core);
+/* How much of that time's lag arose while the masters had a leader (R218). */
+uint64_t cm_core_clock_jump_ms(const struct cm_core *core);
 /* For metrics: the totals without the list of groups. False unless this master leads a cluster that
  * uses erasure coding. */
 bool cm_core_coding(struct cm_core *core, struct wire_coding_status *ret_status);

@@ -31,9 +31,10 @@ struct cm_clocks server_clocks(struct server *server)
     }
     uint32_t majority = members->count / 2 + 1;
     if (heard < majority)
-        return (struct cm_clocks){0};
+        return (struct cm_clocks){.jump_ms = server->clock_jump_ms};
     struct cm_clocks clocks = {.low_ms = sorted_ms[heard - majority],
-                               .high_ms = sorted_ms[majority - 1]};
+                               .high_ms = sorted_ms[majority - 1],
+                               .jump_ms = server->clock_jump_ms};
     bool is_ahead = sorted_ms[heard - 1] - clocks.high_ms > clocks.low_ms - sorted_ms[0];
     clocks.farthest_ms = sorted_ms[is_ahead ? heard - 1 : 0];
     for (uint32_t i = 0; i < members->count; i++)

@@ -123,6 +123,7 @@ struct server {
     struct id128 certificate;     /* the serial number of ours */
     struct cm_master_store store; /* of this master */
     uint32_t scrub_order;         /* the last one that a leader has sent us */
+    uint64_t clock_jump_ms;       /* of the last append that we received or sent (R218) */
     uint64_t now_us;
     uint64_t wall_ms;
     bool halted;

@@ -213,6 +213,8 @@ void server_master_receive(struct server *server, struct server_peer *peer, bool
     }
     if (message->type == WIRE_RAFT_APPEND && message->u.raft_append.scrub_order != 0)
         server->scrub_order = message->u.raft_append.scrub_order;
+    if (message->type == WIRE_RAFT_APPEND)
+        server->clock_jump_ms = message->u.raft_append.clock_jump_ms;
     struct raft_event event = {.kind = RAFT_EVENT_RECEIVE, .message = message};
     server_step_raft(server, &event);
 }
@@ -258,6 +260,8 @@ void server_master_send(struct server *server, uint32_t to, struct wire_message 
     } else if (message->type == WIRE_RAFT_APPEND) {
         effect->message.u.raft_append.witness = server_identity_witness(server, to);
         effect->message.u.raft_append.scrub_order = cm_core_scrub_order(server->core);
+        server->clock_jump_ms = cm_core_clock_jump_ms(server->core);
+        effect->message.u.raft_append.clock_jump_ms = server->clock_jump_ms;
         server_history_stamp(server, &effect->message.u.raft_append);
     } else if (message->type == WIRE_RAFT_SNAPSHOT) {
         effect->message.u.raft_snapshot.witness = server_identity_witness(server, to);

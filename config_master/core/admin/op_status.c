@@ -6,6 +6,7 @@
 #include "config_master/core/admin/op_scrub.h"
 #include "config_master/core/admin/request.h"
 #include "config_master/core/admin/tls_only.h"
+#include "config_master/core/leader/committed_time.h"
 #include "config_master/core/leader/conn.h"
 #include "config_master/core/leader/context.h"
 #include "config_master/core/leader/effects.h"
@@ -60,6 +61,7 @@ void cm_op_status(struct cm_core *core, uint64_t conn, const struct wire_admin *
         cm_cut_links_status(core, message);
         cm_quotas_status(core, message);
         cm_start_status(core, message);
+        add_notice(core, message, cm_time_print_notice);
         cm_host_reports_add_notices(core, message);
         cm_master_stores_status(core, message);
         add_notice(core, message, cm_unreached_print_notice);

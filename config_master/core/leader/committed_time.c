@@ -1,6 +1,7 @@
 #include "config_master/core/leader/committed_time.h"
 
 #include "base/features.h"
+#include "base/generic/u64.h"
 #include "base/planted.h"
 #include "base/text.h"
 #include "config_master/core/leader/context.h"
@@ -35,6 +36,7 @@ static void restart(struct cm_core *core)
     core->time.counted_us = core->now_us;
     core->time.inherited_ms = 0;
     core->time.proposed_ms = 0;
+    core->time.lag_ms = UINT64_MAX;
 }
 
 /* The last entry was proposed before this master applied it, so no leader has committed what has
@@ -45,6 +47,7 @@ void cm_time_reset(struct cm_core *core)
     restart(core);
     book->inherited_ms = clamp((core->now_us - book->applied_us) / 1000, 0, TIME_UNSTORED_MS);
     book->proposal = 0;
+    book->jump_ms = book->clocks.jump_ms;
 }
 
 void cm_time_applied(struct cm_core *core)
@@ -90,12 +93,31 @@ static void count_inherited(struct cm_core *core)
     book->inherited_ms = 0;
 }
 
+static uint64_t lag_ms(const struct cm_core *core)
+{
+    return u64_excess(median_near(core, core->time.running_ms), core->time.running_ms);
+}
+
+/* R218. Under a leader, the lag grows only if the clocks are set. */
+static void watch_lag(struct cm_core *core)
+{
+    struct cm_time_book *book = &core->time;
+    if (book->clocks.low_ms == 0 || clocks_disagree(core))
+        return;
+    uint64_t new_ms = lag_ms(core);
+    if (book->lag_ms != UINT64_MAX)
+        book->jump_ms = u64_excess(book->jump_ms + new_ms, book->lag_ms);
+    book->jump_ms = u64_min(book->jump_ms, new_ms);
+    book->lag_ms = new_ms;
+}
+
 void cm_time_tick(struct cm_core *core)
 {
     struct cm_time_book *book = &core->time;
     if (core->state->time_ms == 0)
         return;
     count_inherited(core);
+    watch_lag(core);
     if (core->now_us < book->counted_us + PERIOD_US)
         return;
     uint64_t from_ms = book->running_ms;
@@ -133,6 +155,11 @@ uint64_t cm_core_running_ms(const struct cm_core *core)
     return core->time.running_ms;
 }
 
+uint64_t cm_core_clock_jump_ms(const struct cm_core *core)
+{
+    return core->is_leader ? core->time.jump_ms : core->time.clocks.jump_ms;
+}
+
 static void print_span(uint64_t span_ms, struct text *text)
 {
     unsigned long long minutes = (span_ms + 30000) / 60000;
@@ -150,7 +177,7 @@ void cm_time_print(const struct cm_core *core, struct text *text)
     uint64_t clock_ms = median_near(core, time_ms);
     if (time_ms == 0)
         return;
-    if (clock_ms > time_ms + FAR_MS) {
+    if (lag_ms(core) > FAR_MS && core->time.jump_ms > FAR_MS) {
         text_append(text, "The committed time, which decides when retentions end, is ");
         print_span(clock_ms - time_ms, text);
         text_append(text, " behind the masters' clocks, and runs at double speed until it has "
@@ -165,6 +192,16 @@ void cm_time_print(const struct cm_core *core, struct text *text)
         print_span(core->time.clocks.high_ms - core->time.clocks.low_ms, text);
         text_append(text, ", so the committed time for retentions ignores them: set the clocks. ");
     }
+}
+
+void cm_time_print_notice(const struct cm_core *core, struct text *text)
+{
+    if (core->time.running_ms == 0 || lag_ms(core) <= FAR_MS || core->time.jump_ms > FAR_MS)
+        return;
+    text_append(text, "Retentions end up to ");
+    print_span(lag_ms(core), text);
+    text_append(text, " late until the committed time has caught up after a stop of the masters. "
+                      "If they were not stopped for that long, check their clocks.");
 }
 
 struct cm_clock_error cm_clock_error_of(const struct cm_core *core, uint64_t wall_ms)

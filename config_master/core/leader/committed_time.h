@@ -28,8 +28,10 @@ void cm_time_proposed(struct cm_core *core, uint64_t id);
  */
 uint64_t cm_time_for_lock(struct cm_core *core);
 void cm_time_tell(const struct cm_core *core, struct wire_beat_reply *reply);
-/* An alarm; nothing if it is near the clocks. */
+/* An alarm; nothing if it is near the clocks, or only lags because the masters were stopped. */
 void cm_time_print(const struct cm_core *core, struct text *text);
+/* The notice of such a lag (R218). */
+void cm_time_print_notice(const struct cm_core *core, struct text *text);
 struct cm_clock_error cm_clock_error_of(const struct cm_core *core, uint64_t wall_ms);
 /* An alarm; nothing if the error is small. */
 void cm_clock_error_print(struct cm_clock_error error, const char *role, uint32_t id,

@@ -136,6 +136,8 @@ struct cm_time_book {
     uint64_t inherited_ms;   /* passed between applied_us and the election, and not counted yet */
     uint64_t proposed_ms;    /* of this leader's last proposal */
     uint64_t proposal;       /* id, 0: none */
+    uint64_t lag_ms;  /* of running_ms behind the clocks at the last tick; UINT64_MAX: not known */
+    uint64_t jump_ms; /* the part of the lag that arose under a leader (R218) */
 };
 
 /* A snapshot that is being taken (R93, snapshots/holds.c). */

@@ -117,7 +117,7 @@ groups:
         expr: catena_cluster_notice > 0
         labels: {severity: warning}
         annotations:
-          summary: A node is running out of space, started on an empty directory, or acknowledged writes alone
+          summary: The cluster has a notice, such as a disk that is filling up or was replaced
           description: catena status names it, and says what to do.
       - alert: CatenaDiskFillsUp
         expr: >-

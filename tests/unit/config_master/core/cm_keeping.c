@@ -353,6 +353,60 @@ START_TEST(wrong_clocks_double_the_pace_or_stop_it)
 }
 END_TEST
 
+static bool notices_say(const char *words)
+{
+    world_admin(&world, conn, WIRE_ADMIN_STATUS, 0, 0, "", 0);
+    struct slice said = world.last_reply.u.admin_reply.notices;
+    return said.length > 0 && memmem(said.data, said.length, words, strlen(words)) != NULL;
+}
+
+/* `jump_ms` is what the new leader has heard from the last one. */
+static void change_leader(uint64_t clocks_ms, uint64_t jump_ms)
+{
+    world_lose_leader(&world);
+    set_clocks(clocks_ms, clocks_ms);
+    world.clocks.jump_ms = jump_ms;
+    world_take_over(&world);
+    world_become_leader(&world);
+    conn = world_connect(&world, WIRE_ROLE_CLIENT, 0, 0);
+    world_run(&world, 2 * SECOND_US);
+}
+
+START_TEST(a_lag_from_a_stop_of_the_masters_is_only_a_notice)
+{
+    const uint64_t monday_ms = TODAY_MS + 3 * DAY_MS + 60000;
+    lock();
+    change_leader(monday_ms, 0);
+    ck_assert(!status_says("clock"));
+    ck_assert(notices_say("3 days late") && notices_say("check their clocks"));
+    set_clocks(TODAY_MS, monday_ms);
+    world_run(&world, SECOND_US);
+    ck_assert(status_says("clocks differ"));
+    set_clocks(monday_ms, monday_ms);
+    world_run(&world, SECOND_US);
+    ck_assert(!status_says("clock"));
+
+    set_clocks(monday_ms + DAY_MS, monday_ms + DAY_MS);
+    world_run(&world, SECOND_US);
+    ck_assert(status_says("4 days behind the masters' clocks") && !notices_say("late"));
+    set_clocks(monday_ms, monday_ms);
+    world_run(&world, SECOND_US);
+    ck_assert(!status_says("clock") && notices_say("late"));
+    change_leader(TODAY_MS - DAY_MS, 0);
+    ck_assert(status_says("ahead of the masters' clocks") && !notices_say("late"));
+}
+END_TEST
+
+START_TEST(a_jump_of_the_clocks_stays_an_alarm_under_the_next_leader)
+{
+    lock();
+    set_clocks(TODAY_MS + DAY_MS, TODAY_MS + DAY_MS);
+    world_run(&world, SECOND_US);
+    change_leader(TODAY_MS + DAY_MS, cm_core_clock_jump_ms(world.core));
+    ck_assert(status_says("behind the masters' clocks"));
+}
+END_TEST
+
 START_TEST(clocks_that_are_unheard_or_disagree_neither_begin_nor_pull_it)
 {
     const struct cm_clocks unsure[] = {
@@ -488,6 +542,8 @@ int main(void)
                         3);
     tcase_add_test(tcase, status_names_a_server_whose_clock_is_wrong);
     tcase_add_test(tcase, wrong_clocks_double_the_pace_or_stop_it);
+    tcase_add_test(tcase, a_lag_from_a_stop_of_the_masters_is_only_a_notice);
+    tcase_add_test(tcase, a_jump_of_the_clocks_stays_an_alarm_under_the_next_leader);
     tcase_add_loop_test(tcase, clocks_that_are_unheard_or_disagree_neither_begin_nor_pull_it, 0, 2);
     tcase_add_test(tcase, another_leader_catches_up_with_what_passed_without_one);
     tcase_add_test(tcase, time_ends_with_its_last_bucket_and_begins_anew);

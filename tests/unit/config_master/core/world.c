@@ -319,12 +319,12 @@ static void run_effects(struct world *world)
 static void step_once(struct world *world, struct cm_event *event)
 {
     event->now_us = world->now_us;
-    if (world->clocks.low_ms != 0)
-        event->clocks =
-            (struct cm_clocks){.low_ms = world->clocks.low_ms + world->now_us / 1000,
-                               .high_ms = world->clocks.high_ms + world->now_us / 1000,
-                               .farthest = world->clocks.farthest,
-                               .farthest_ms = world->clocks.farthest_ms + world->now_us / 1000};
+    if (world->clocks.low_ms != 0) {
+        event->clocks = world->clocks;
+        event->clocks.low_ms += world->now_us / 1000;
+        event->clocks.high_ms += world->now_us / 1000;
+        event->clocks.farthest_ms += world->now_us / 1000;
+    }
     event->lease_until_us = world->is_leader && world->grants ? world->now_us + 300000 : 0;
     cm_core_step(world->core, event, &world->effects);
     /* Judges everything: of much only now and then, or it is most of what the test does. */

@@ -92,6 +92,57 @@ START_TEST(the_median_of_the_clocks_is_known_as_far_as_they_are_heard)
 }
 END_TEST
 
+static void order(enum wire_admin_op op, const char *name, uint64_t a)
+{
+    uint32_t leader = masters_wait_leader(masters);
+    uint64_t conn = masters_client(masters, leader);
+    const struct wire_admin admin = {
+        .op = op, .name = slice_of_text(name), .a = a, .nonce = masters->next_conn, .wall_ms = 1};
+    enum err err = ERR_INTERNAL;
+    uint64_t value = 0;
+    ck_assert(masters_ask(masters, leader, conn, &admin, &err, &value));
+    ck_assert_msg(err == ERR_OK, "operation %u: %s", op, err_name(err));
+}
+
+static void set_clocks_to_day(uint64_t day)
+{
+    for (uint32_t id = 1; id <= 3; id++)
+        masters_get(masters, id)->wall_ms = day * 86400000;
+    masters_run(masters, 3000000);
+}
+
+static uint64_t leaders_jump_hours(void)
+{
+    uint32_t leader = masters_wait_leader(masters);
+    masters_run(masters, 2000000);
+    return cm_core_clock_jump_ms(server_core(masters_get(masters, leader)->server)) / 3600000;
+}
+
+/* R218 */
+START_TEST(a_jump_of_the_clocks_is_known_until_all_masters_have_stopped)
+{
+    set_clocks_to_day(20000);
+    order(WIRE_ADMIN_SETTING_SET, "features", FEATURES_KNOWN);
+    order(WIRE_ADMIN_BUCKET_CREATE, "vault", 0);
+    order(WIRE_ADMIN_BUCKET_VERSIONING, "vault", WIRE_VERSIONING_ON);
+    order(WIRE_ADMIN_BUCKET_OBJECT_LOCK, "vault", 0);
+    masters_run(masters, 1000000);
+    set_clocks_to_day(20001);
+    for (uint32_t id = 1; id <= 3; id++) {
+        masters_crash(masters, id);
+        ck_assert_uint_eq(leaders_jump_hours(), 23);
+        masters_start(masters, id);
+        masters_run(masters, 2000000);
+    }
+    ck_assert_uint_eq(leaders_jump_hours(), 23);
+    for (uint32_t id = 1; id <= 3; id++)
+        masters_crash(masters, id);
+    for (uint32_t id = 1; id <= 3; id++)
+        masters_start(masters, id);
+    ck_assert_uint_eq(leaders_jump_hours(), 0);
+}
+END_TEST
+
 START_TEST(a_command_goes_through_the_log_of_all_masters)
 {
     ck_assert_uint_eq(open_session(), 1);
@@ -692,6 +743,7 @@ int main(void)
     tcase_set_timeout(tcase, 60);
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, three_masters_elect_one_leader_and_connect);
+    tcase_add_test(tcase, a_jump_of_the_clocks_is_known_until_all_masters_have_stopped);
     tcase_add_test(tcase, the_median_of_the_clocks_is_known_as_far_as_they_are_heard);
     tcase_add_test(tcase, a_command_goes_through_the_log_of_all_masters);
     tcase_add_test(tcase, a_follower_names_the_leader);
