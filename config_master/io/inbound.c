@@ -3,14 +3,34 @@
 #include "base/buf.h"
 #include "base/contract.h"
 #include "base/daemon/log.h"
+#include "base/daemon/small_file.h"
 #include "base/generic/owning_map.h"
 #include "base/snapshot_name.h"
+#include "base/system/file.h"
 #include "config_master/core/state/trust.h"
 #include "config_master/io/master.h"
 #include "config_master/io/plain.h"
 #include "config_master/io/rights.h"
 
 enum { WRONG_ID_WARNING_US = 60000000 };
+
+/* D258. The loop waits for the disk here, once for each move. */
+static void store_moves(struct master *master)
+{
+    char path[PATH_MAX];
+    struct text text = {0};
+    const struct raft_configuration moved = server_moved(master->server);
+    if (raft_configuration_equal(&moved, &master->moved))
+        return;
+    master->moved = moved;
+    for (uint32_t i = 0; i < moved.count; i++)
+        text_append(&text, "%u=%s,", moved.servers[i].id, moved.servers[i].address);
+    text_append(&text, "\n");
+    small_file_add_checksum(&text);
+    text_format(path, sizeof path, "%s/addresses", master->settings->own.directory);
+    (void)file_write(path, slice_of(text.data, text.length)); /* it is only a hint */
+    text_release(&text);
+}
 
 static void on_link(struct master *master, const struct transport_event *event, uint32_t peer,
                     enum links_change change)
@@ -22,6 +42,7 @@ static void on_link(struct master *master, const struct transport_event *event, 
         out.kind = SERVER_EVENT_LINK_UP;
         out.hello = &event->message.u.hello;
         master_step(master, &out);
+        store_moves(master);
     } else if (change == LINKS_DOWN || change == LINKS_DOWN_REFUSED) {
         log_debug("master_down", "master=%u text=%s", peer,
                   log_quote(slice_of_text(event->text), quoted, sizeof quoted));

@@ -53,6 +53,7 @@ struct master {
     struct map plain;    /* conn -> text: clients that are connected without TLS */
     struct seen_table seen;
     struct raft_configuration linked;
+    struct raft_configuration moved; /* as in the file `addresses`, in the form of --masters */
     struct store_writer *writer;
     struct figures *figures; /* NULL: nobody wants them */
     struct server *server;

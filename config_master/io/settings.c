@@ -206,20 +206,19 @@ static bool add_founder(struct raft_configuration *founders, char *entry)
     return true;
 }
 
-static bool split_masters(struct master_settings *s, struct text *text)
+bool master_settings_split(const char *at, struct raft_configuration *masters, struct text *text)
 {
-    const char *at = s->masters_text;
     while (*at != '\0') {
         char entry[BOUND_ADDRESS_BYTES + 16];
         size_t length = strcspn(at, ",");
-        if (s->founders.count == BOUND_MASTERS) {
+        if (masters->count == BOUND_MASTERS) {
             text_append(text, "catena-master: --masters: more than %u masters", BOUND_MASTERS);
             return false;
         }
         bool fits = length < sizeof entry;
         memcpy(entry, at, fits ? length : 0);
         entry[fits ? length : 0] = '\0';
-        if (!fits || !add_founder(&s->founders, entry)) {
+        if (!fits || !add_founder(masters, entry)) {
             text_append(text,
                         "catena-master: --masters: \"%.*s\" is not ID=HOST:PORT with a unique id",
                         (int)length, at);
@@ -311,8 +310,8 @@ static bool derive(struct master_settings *s, struct text *text)
         text_append(text, "catena-master: --cluster: \"%s\" is not a UUID", s->own.cluster_text);
         return false;
     }
-    return split_masters(s, text) && split_without(s, text) && check_founding(s, text) &&
-           check_times(s, text);
+    return master_settings_split(s->masters_text, &s->founders, text) && split_without(s, text) &&
+           check_founding(s, text) && check_times(s, text);
 }
 
 enum args_outcome master_settings_parse(int argc, char *const *argv,

@@ -48,6 +48,8 @@ struct master_settings {
 /* Parses and checks flags and file; as args_parse. Release in every case. */
 enum args_outcome master_settings_parse(int argc, char *const *argv,
                                         struct master_settings *settings, struct text *text);
+/* Adds the entries of a list in the form of --masters. False: `text` says what is wrong. */
+bool master_settings_split(const char *at, struct raft_configuration *masters, struct text *text);
 /* Before it runs (service_certify). */
 bool master_settings_certify(struct master_settings *settings, struct text *text);
 /* SIGHUP: what can change while a master runs does (service_reload). */

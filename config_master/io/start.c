@@ -11,6 +11,7 @@
 #include "base/daemon/log.h"
 #include "base/daemon/places.h"
 #include "base/daemon/ready.h"
+#include "base/daemon/small_file.h"
 #include "base/daemon/tls_only.h"
 #include "base/features.h"
 #include "base/system/clock.h"
@@ -401,13 +402,28 @@ static const char *own_address(const struct master_settings *settings)
     return settings->own.advertise[0] != '\0' || is_listed ? address : "";
 }
 
+static bool parse_moves(void *moved, struct slice contents)
+{
+    char list[PATH_BYTES];
+    struct text ignored = {0};
+    text_format(list, sizeof list, "%.*s", (int)contents.length, (const char *)contents.data);
+    list[strcspn(list, "\n")] = '\0';
+    bool is_valid = master_settings_split(list, moved, &ignored);
+    text_release(&ignored);
+    return is_valid;
+}
+
 static enum err start_server(struct process *process)
 {
     struct master *master = &process->master;
+    char path[PATH_BYTES];
+    text_format(path, sizeof path, "%s/addresses", master->settings->own.directory);
+    (void)small_file_load(path, sizeof path, parse_moves, &master->moved, NULL);
     struct server_options options = {.disk = master->identity->disk,
                                      .pid = (uint32_t)getpid(),
                                      .features_max = master->settings->features_max,
                                      .listed = master->settings->founders,
+                                     .moved = master->moved,
                                      .trace = {.emit = server_trace}};
     text_format(options.address, sizeof options.address, "%s", own_address(master->settings));
     master_settings_cm(master->settings, &options.cm);
@@ -417,7 +433,6 @@ static enum err start_server(struct process *process)
     if (log_is_on(LOG_LEVEL_DEBUG))
         options.raft.trace.emit = raft_trace;
     master->now_us = clock_boot_us();
-    char path[PATH_BYTES];
     const struct kv kv = store_pair_interface(master->store);
     enum err err = server_new(&options, random_seed(), master->now_us, &kv, &master->server);
     if (err == ERR_CORRUPT)

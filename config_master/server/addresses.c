@@ -110,6 +110,22 @@ const char *server_address_of(struct server *server, const struct raft_server *m
     return known[0] != '\0' ? known : master->address;
 }
 
+struct raft_configuration server_moved(struct server *server)
+{
+    const struct raft_configuration *logged = raft_configuration(server->raft);
+    struct raft_configuration moved = {0};
+    for (const struct raft_server *it = logged->servers; it < logged->servers + logged->count;
+         it++) {
+        const struct server_contact *contact = contact_find(server, it->id);
+        if (contact == NULL || contact->proven[0] == '\0' ||
+            strcmp(contact->proven, it->address) == 0)
+            continue;
+        moved.servers[moved.count].id = it->id;
+        memcpy(moved.servers[moved.count++].address, contact->proven, sizeof contact->proven);
+    }
+    return moved;
+}
+
 static void update_contact(struct server *server, struct server_contact *contact,
                            const struct raft_configuration *logged)
 {
@@ -147,6 +163,9 @@ void server_addresses_update(struct server *server)
             contact = contact_find(server, 0);
             *contact = (struct server_contact){.id = it->id, .source = LOGGED};
             memcpy(contact->dialed, it->address, sizeof contact->dialed);
+            if (joiner == NULL || joiner->id != it->id)
+                text_format(contact->proven, sizeof contact->proven, "%s",
+                            address_in(&server->options.moved, it->id));
         }
         update_contact(server, contact, &logged);
         if (contact->dialed[0] == '\0')

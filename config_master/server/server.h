@@ -35,6 +35,7 @@ struct server_options {
     uint32_t features_max; /* the highest level that the cluster may switch on (base/features.h) */
     char address[BOUND_ADDRESS_BYTES + 1]; /* The one in this master's hello; "": it is not sure. */
     struct raft_configuration listed;      /* Where its operator says that the masters are. */
+    struct raft_configuration moved;       /* What server_moved() gave before the restart. */
     struct trace trace;
 };
 
@@ -137,6 +138,8 @@ enum err server_stored_state(const struct server_options *options, const struct 
 /* This master's current certificate and its end in seconds since 1970: told to the others and to
  * status. Zeros: it has none. */
 void server_set_certificate(struct server *server, struct id128 serial, uint64_t end_s);
+/* The other masters that last answered at another address than the log has (D258). */
+struct raft_configuration server_moved(struct server *server);
 /* WIRE_TLS_* of this master, now. */
 void server_set_tls(struct server *server, uint8_t tls);
 /* The state of this master's directory: told to the leader and to status, from the next step on. */

@@ -33,6 +33,14 @@ start_node 1
 healthy
 until_true 20 "they tell where they are" tells_the_new
 
+say "one stays down while the others restart"
+for name in master-1 master-2 master-3; do stop "$name"; done
+for i in 1 2; do start_master "$i" --masters "${list%,*}"; done
+until_true 20 "there is a leader" status_is .degraded.has_leader
+tells_the_new >/dev/null || complain "the master that is down appears under its first address"
+start_master 3 --masters "$list"
+healthy
+
 say "one after the other; node and gateway learn it, and find them when they start again with the former list"
 former=$CATENA_MASTERS
 gateway() { # with the former list
