@@ -354,6 +354,12 @@ for sides in 'shots catena:box/shots' 'catena:box/shots catena:other/shots' 'cat
     ok sync --include '*.jpg' --exclude private/ "${words[@]}"
     is 1 grep -c "overrides --exclude 'private/'" "$work/stderr"
 done
+fill loose a.jpg secret.jpg
+ok cp -r --include '*.jpg' --exclude 'secret*' loose catena:box/loose
+is 1 grep -c "overrides --exclude 'secret.*secret.jpg" "$work/stderr"
+is 'a.jpg secret.jpg' keys_in box/loose
+ok cp --include '*.jpg' --exclude 'secret*' loose/*.jpg catena:box/loose/
+is 1 grep -c "overrides --exclude 'secret.*secret.jpg" "$work/stderr"
 refused 2 'names nothing' "$catena" sync --exclude '' site catena:box/site
 refused 2 'write "/gone"' "$catena" sync -n --delete --exclude "$PWD/pictures/gone" catena:box/site "$PWD/pictures/"
 

@@ -50,13 +50,18 @@ static void expect_override(const char *include, const char *exclude, const char
     filter_release(&filter);
 }
 
-START_TEST(only_an_unintended_override_of_a_directory_is_told)
+START_TEST(only_an_unintended_override_is_told)
 {
     expect_override("*.jpg", "private/", "private/a.jpg", true);
     expect_override("*.jpg", "private", "d/private/e/a.jpg", true);
     expect_override("*.jpg", "private/", "private/a.txt", false);
     expect_override("*.jpg", "private/", "public/a.jpg", false);
-    expect_override("*.jpg", "a*", "d/a.jpg", false);
+    expect_override("*.jpg", "a*", "d/a.jpg", true);
+    expect_override("*.jpg", "secret*", "secret.jpg", true);
+    expect_override("*.jpg", "secret*", "a.jpg", false);
+    expect_override("*.jpg", "*.jpg", "a.jpg", true);
+    expect_override("keep/", "*.tmp", "keep/a.tmp", true);
+    expect_override("keep.log", "*.log", "keep.log", false);
     expect_override("*.jpg", "*", "d/a.jpg", false);
     expect_override("*/", "*", "d/", false);
     expect_override("private/a.jpg", "private/", "private/a.jpg", false);
@@ -160,7 +165,7 @@ START_TEST(nothing_below_a_pruned_directory_is_selected)
 }
 END_TEST
 
-SUITE_MAIN("cli_filter", only_an_unintended_override_of_a_directory_is_told,
+SUITE_MAIN("cli_filter", only_an_unintended_override_is_told,
            pattern_matches_whole_parts_at_any_depth, rules_of_rsync_mean_the_same,
            rules_of_aws_mean_the_same, includes_alone_exclude_the_rest_as_in_rclone,
            braces_list_alternatives, two_stars_within_a_part_match_slashes,

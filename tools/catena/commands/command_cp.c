@@ -187,8 +187,10 @@ static void copy_file(const struct command *command, struct copy *copy, const ch
     struct name from;
     struct name to;
     char *text = NULL;
-    if (!filter_selects(&command->options.filter, name_last_part(name_without_mark(source))))
+    const char *last = name_last_part(name_without_mark(source));
+    if (!filter_selects(&command->options.filter, last))
         return;
+    copy_check_rules(copy, last);
     if (name_is_marked(source))
         snapshots_parse_source(cli, source, true, &from);
     enum cli_exit exit =

@@ -281,19 +281,17 @@ bool filter_prunes(const struct filter *filter, const char *directory)
 bool filter_overrides(const struct filter *filter, const char *path,
                       struct filter_override *ret_override)
 {
-    if (has_only_includes(filter))
+    if (has_only_includes(filter) || path[0] == '\0')
         return false;
     char *whole = cli_format("%s%s", filter->above != NULL ? filter->above : "", path);
-    char *slash = strrchr(whole, '/');
-    size_t rule = slash == NULL ? filter->count : deciding_rule(filter, whole);
+    size_t rule = deciding_rule(filter, whole);
     bool is_found = false;
     if (rule < filter->count && filter->rules[rule].is_include) {
-        const char *include = filter->rules[rule].pattern;
-        slash[1] = '\0';
+        const struct filter_rule *include = &filter->rules[rule];
         for (size_t i = 0; i < filter->count && !is_found; i++) {
             const struct filter_rule *other = &filter->rules[i];
-            is_found = !other->is_include && matches(other, whole) && !matches(other, include);
-            *ret_override = (struct filter_override){include, other->pattern, i};
+            is_found = !other->is_include && matches(other, whole) && !is_exception(include, other);
+            *ret_override = (struct filter_override){include->pattern, other->pattern, i};
         }
     }
     free(whole);

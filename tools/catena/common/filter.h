@@ -43,8 +43,8 @@ struct filter_override {
     const char *exclude;
     size_t exclude_index; /* below filter->count */
 };
-/* Whether an include selects the path although a directory of it is excluded, which rsync would not
- * enter. An include that is a special case of the exclude is meant to, and does not count. */
+/* Whether an include selects the path although an exclude matches it. An include that is a special
+ * case of the exclude is meant to, and does not count. */
 bool filter_overrides(const struct filter *filter, const char *path,
                       struct filter_override *ret_override);
 
