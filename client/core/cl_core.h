@@ -154,8 +154,9 @@ struct cl_submit {
     uint32_t limit;
     bool want_meta;
     bool want_usage;
-    bool is_partial;   /* LIST of a snapshot: leaves out what is lost (R140) */
-    bool is_one_chain; /* LIST: only the chain that holds the prefix as a key */
+    bool is_partial;      /* LIST of a snapshot: leaves out what is lost (R140) */
+    bool may_lack_quorum; /* MAP: also done if a master has none, for lack of a quorum */
+    bool is_one_chain;    /* LIST: only the chain that holds the prefix as a key */
     bool uploads;
     bool versions;
     struct origin id;         /* of a version (wire/version_id.h); none: the newest */

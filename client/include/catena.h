@@ -132,6 +132,9 @@ struct catena_options {
     /* For gateways. Once a chain has had no live replica for this long, new operations on its keys,
      * and listings, fail at once with CATENA_UNREACHABLE. 0: each waits until its deadline. */
     uint64_t fail_fast_ms;
+    /* For monitoring. catena_open also succeeds if, for 3 s, the masters that answer have lacked a
+     * quorum since their start. catena_cluster_get then shows them, but no nodes or chains. */
+    bool may_lack_quorum;
 };
 
 #define CATENA_OPTIONS_INIT                                                                        \

@@ -74,6 +74,7 @@ struct catena_client {
     _Atomic uint64_t assembly_patience_us;
     bool knows_encrypted;
     uint64_t fail_fast_ms;
+    bool may_lack_quorum;
     uint64_t host_user;                          /* for direct reads; 0: none */
     struct direct_backoff direct_backoffs[1024]; /* indexed by peer, modulo their number */
     void (*round_ended)(void *context);

@@ -120,6 +120,7 @@ static enum catena_status configure(struct catena_client *client,
     memory_init(&client->memory, options->memory_bytes);
     client->knows_encrypted = options->knows_encrypted;
     client->fail_fast_ms = options->fail_fast_ms;
+    client->may_lack_quorum = options->may_lack_quorum;
     client->host_user = options->reads_directly ? host_user_id() : 0;
     client->round_ended = options->round_ended;
     client->round_context = options->round_context;
@@ -180,6 +181,7 @@ static enum catena_status wait_for_map(struct catena_client *client)
     struct wait wait;
     wait_init(&wait, client);
     wait.call.submit.kind = CL_OP_MAP;
+    wait.call.submit.may_lack_quorum = client->may_lack_quorum;
     wait.call.submit.deadline_us = deadline_after(client, 0);
     return wait_finish(&wait);
 }

@@ -121,6 +121,7 @@ struct view_health view_health(const struct catena_cluster *cluster)
         health.masters_unreachable += !cluster->masters[i].is_reachable;
         health.has_leader = health.has_leader || cluster->masters[i].is_leader;
     }
+    health.is_stopped = cluster->stop != CATENA_STOP_NONE && health.chains_frozen > 0;
     health.has_alarms = cluster->alarms != NULL && cluster->alarms[0] != '\0';
     for (size_t i = 0; i < cluster->scrub_count; i++)
         health.copies_damaged += cluster->scrubs[i].damaged;
@@ -131,11 +132,10 @@ struct view_health view_health(const struct catena_cluster *cluster)
 
 bool view_is_healthy(const struct view_health *health)
 {
-    return health->chains_down + health->chains_short + health->chains_frozen +
-                   health->nodes_not_alive + health->masters_unreachable + health->copies_damaged +
-                   health->groups_degraded ==
+    return health->chains_down + health->chains_short + health->nodes_not_alive +
+                   health->masters_unreachable + health->copies_damaged + health->groups_degraded ==
                0 &&
-           health->has_leader && health->has_chains && !health->has_alarms;
+           health->has_leader && health->has_chains && !health->has_alarms && !health->is_stopped;
 }
 
 bool view_share_host(const struct catena_cluster *cluster, size_t a, size_t b)

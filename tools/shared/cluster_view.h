@@ -76,11 +76,17 @@ enum { VIEW_CERTIFICATE_DAYS = 30, VIEW_CERTIFICATE_URGENT_DAYS = 7 };
 size_t view_certificates_ending(const struct catena_cluster *cluster, uint64_t now_s,
                                 unsigned days);
 
+/* Follows "start a majority of the masters". */
+#define VIEW_RESTORE_ADVICE                                                                        \
+    "if their disks are lost, restore them from a backup: see \"Restore the masters\" in "         \
+    "docs/guides/backup.md"
+
 struct view_health {
     size_t chains_down;    /* a member is not alive: no writes until it is replaced */
     size_t chains_short;   /* fewer members than wanted */
     size_t chains_joining; /* a copy is under way */
-    size_t chains_frozen;
+    size_t chains_frozen;  /* outside a planned stop, each is quiesced for under a second */
+    bool is_stopped;       /* a planned stop keeps chains from taking writes */
     size_t nodes_not_alive;
     size_t masters_unreachable;
     bool has_leader;

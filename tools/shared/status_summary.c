@@ -106,8 +106,9 @@ static void add_cluster(struct causes *causes)
         add(causes, SEVERITY_INFO, "", "%zu chain(s) quiesced for role balancing or a split",
             health.chains_frozen);
     if (!health.has_leader)
-        causes->no_leader = add(causes, SEVERITY_ERROR, "start a majority of the masters",
-                                "the masters have no leader, so the data is unavailable");
+        causes->no_leader =
+            add(causes, SEVERITY_ERROR, "start a majority of the masters; " VIEW_RESTORE_ADVICE,
+                "the masters have no leader, so the data is unavailable");
     else if (!health.has_chains)
         add(causes, SEVERITY_ERROR, "start the nodes, then run catena admin init",
             "there are no chains yet, so nothing can be stored");

@@ -273,6 +273,12 @@ static void advance_map(struct cl_core *core, struct op *op)
         op->next_us = op->submitted_us + CL_OPEN_GRACE_US;
 }
 
+/* The masters of every release tell it only in this text. */
+static bool settles_for_no_map(const struct cl_core *core, const struct op *op)
+{
+    return op->in.may_lack_quorum && strstr(core->map_refusal, "there is no quorum") != NULL;
+}
+
 void advance_map_overdue(struct cl_core *core, struct op *op)
 {
     char text[8];
@@ -280,6 +286,8 @@ void advance_map_overdue(struct cl_core *core, struct op *op)
     (void)cl_core_masters_text(core, text, sizeof text, &all_failed);
     if (all_failed)
         op_fail(core, op, ERR_UNREACHABLE);
+    else if (settles_for_no_map(core, op))
+        op_fail(core, op, ERR_OK);
     else
         op->next_us = core->now_us + CL_OPEN_GRACE_US / 8;
 }

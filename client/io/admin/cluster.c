@@ -480,6 +480,9 @@ static enum catena_status get_status(struct catena_client *client, uint64_t dead
 static enum catena_status get_map(struct catena_client *client, uint64_t deadline_us,
                                   struct box *box)
 {
+    if (client->may_lack_quorum && box->cluster.version == 0 &&
+        box->status.u.admin_reply.leader == 0)
+        return CATENA_OK;
     /* A master without a map has just started, or no node has joined yet. */
     uint64_t soon_us = deadline_after(client, NEW_MAP_MS);
     if (box->cluster.version == 0 && soon_us < deadline_us)

@@ -16,7 +16,7 @@ integration_program(hostile_peer hostile_peer.c LIBS catena_test_lib catena_wire
 integration_script(bad_input bad_input.sh 300 ${bin} ${helpers}/hostile_peer)
 integration_script(repair_rate repair_rate.sh 300 long ${bin})
 
-foreach(test any_replica links metrics reload)
+foreach(test any_replica links metrics no_quorum reload)
   integration_script(${test} ${test}.sh 300 ${bin})
 endforeach()
 foreach(test masters_change masters_moved masters_rebuilt masters_restored new_leader nodes_change quotas_events restore_pauses snapshots_events)

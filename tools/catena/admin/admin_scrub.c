@@ -89,7 +89,8 @@ static const char *const gap_texts[] = {
     [SCRUB_GAP_UNAUDITED] = "could not check that it has all its fragments: see catena status",
     [SCRUB_GAP_CHAIN_DOWN] = "has a replica of a chain that is down: see catena status",
     [SCRUB_GAP_REBUILDING] = "is being resynced: scrub it again when its chains are healthy",
-    [SCRUB_GAP_OLD] = "may hide damage: upgrade it and the masters, and scrub it again",
+    [SCRUB_GAP_OLD] = "may hide damage while it or the leading master runs 0.6.0 or older: scrub "
+                      "it again after the upgrade",
 };
 
 /* `json` is NULL for text. `kind` is "node" or "master". */

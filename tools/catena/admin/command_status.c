@@ -177,22 +177,29 @@ static void print_text(const struct cli *cli, const struct catena_cluster *clust
 static void run(struct cli *cli)
 {
     struct catena_cluster *cluster = NULL;
+    cli->may_lack_quorum = true;
     cli_open(cli);
     cli_require(cli, catena_cluster_get(cli->client, &cluster), "cannot get the cluster's state");
     char *plain_clients = NULL;
-    cli_require(cli, catena_plain_clients_get(cli->client, &plain_clients),
-                "cannot list the clients that connect without TLS");
+    bool has_map = cluster->version != 0; /* a master reads its own only once there is a leader */
+    if (has_map)
+        cli_require(cli, catena_plain_clients_get(cli->client, &plain_clients),
+                    "cannot list the clients that connect without TLS");
     struct view_health health = view_health(cluster);
     if (cli->is_json)
         status_document_write(stdout, cluster, plain_clients);
-    else
+    else if (has_map)
         print_text(cli, cluster, plain_clients);
+    else
+        view_print_health(cluster);
     free(plain_clients);
     bool is_urgent =
         view_certificates_ending(cluster, (uint64_t)time(NULL), VIEW_CERTIFICATE_URGENT_DAYS) > 0;
     catena_cluster_free(cluster);
     if (cli->values[STATUS_CHECK] != NULL && (!view_is_healthy(&health) || is_urgent))
         cli_end(cli, CLI_DEGRADED);
+    if (!has_map)
+        cli_end(cli, CLI_UNREACHABLE);
 }
 
 const struct cli_command command_status = {

@@ -10,12 +10,27 @@
 
 enum { HOSTS_LISTED_MAX = 4 };
 
+/* Names every way in which clients fail. */
+static void print_degraded(const struct catena_cluster *cluster, const struct view_health *health)
+{
+    struct text text = {0};
+    size_t below_floor = view_chains_below_floor(cluster);
+    if (health->chains_down > 0)
+        text_append(&text, "; the data of %zu of %zu chains is unavailable", health->chains_down,
+                    cluster->chain_count);
+    if (cluster->stop == CATENA_STOP_NONE && cluster->coding != NULL &&
+        cluster->coding->groups_unreadable > 0)
+        text_append(&text, "; some erasure-coded objects are UNREADABLE");
+    if (below_floor > 0)
+        text_append(&text, "; %zu of %zu chains refuse writes", below_floor, cluster->chain_count);
+    (void)printf("DEGRADED%s%s\n", text.length > 0 ? ":" : "",
+                 text_cstr(&text) + (text.length > 0));
+    text_release(&text);
+}
+
 static void print_verdict(const struct catena_cluster *cluster, const struct view_health *health)
 {
     uint32_t to_move = cluster->moves.under_way + cluster->moves.left;
-    size_t below_floor = view_chains_below_floor(cluster);
-    bool has_loss = cluster->stop == CATENA_STOP_NONE && cluster->coding != NULL &&
-                    cluster->coding->groups_unreadable > 0;
     (void)printf("health   ");
     if (view_is_healthy(health) && to_move > 0)
         (void)printf("uneven: every chain is fully replicated, %" PRIu32 " are still to move\n",
@@ -26,22 +41,14 @@ static void print_verdict(const struct catena_cluster *cluster, const struct vie
         (void)printf("NOT SERVING: the masters were rolled back, so the data is unavailable\n");
     else if (!health->has_leader)
         (void)printf("NOT SERVING: the masters have no leader, so the data is unavailable; start "
-                     "a majority of them\n");
+                     "a majority of them\n         " VIEW_RESTORE_ADVICE "\n");
     else if (!health->has_chains)
         (void)printf("NOT SERVING: there are no chains yet; start the nodes, then run catena admin "
                      "init [--chains N] [--replicas N]\n");
     else if (health->chains_down == cluster->chain_count)
         (void)printf("NOT SERVING: every chain is down, so the data is unavailable\n");
-    else if (has_loss)
-        (void)printf("DEGRADED: some erasure-coded objects are UNREADABLE\n");
-    else if (health->chains_down > 0)
-        (void)printf("DEGRADED: the data of %zu of %zu chains is unavailable\n",
-                     health->chains_down, cluster->chain_count);
-    else if (below_floor > 0)
-        (void)printf("DEGRADED: %zu of %zu chains refuse writes\n", below_floor,
-                     cluster->chain_count);
     else
-        (void)printf("DEGRADED\n");
+        print_degraded(cluster, health);
 }
 
 static void print_masters(const struct catena_cluster *cluster, const struct view_health *health)

@@ -460,6 +460,7 @@ void cli_open(struct cli *cli)
     options.masters = cli->masters;
     options.timeout_ms = cli->timeout_ms;
     options.knows_encrypted = true;
+    options.may_lack_quorum = cli->may_lack_quorum;
     cli_require(cli, catena_open(&options, &cli->client), "cannot connect to %s", cli->masters);
     if (catena_remark(cli->client)[0] != '\0')
         cli_note(cli, "%s", catena_remark(cli->client));

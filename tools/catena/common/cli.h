@@ -54,8 +54,9 @@ struct cli_given {
 
 struct cli {
     const struct cli_command *command;
-    const char *masters; /* --masters, else the environment's CATENA_MASTERS; may be NULL */
-    uint32_t timeout_ms; /* 0 = the library's */
+    const char *masters;  /* --masters, else the environment's CATENA_MASTERS; may be NULL */
+    uint32_t timeout_ms;  /* 0 = the library's */
+    bool may_lack_quorum; /* for cli_open, as in struct catena_options */
     bool is_json;
     bool is_quiet;
     const char *values[CLI_OPTIONS_MAX]; /* of the command's options, in its order; flags: "" */

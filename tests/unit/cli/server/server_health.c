@@ -311,7 +311,21 @@ START_TEST(stop_ends_by_itself_if_the_cluster_has_another_host)
 }
 END_TEST
 
-SUITE_MAIN("server_health", failed_probe_counts_without_the_control_thread,
+START_TEST(quiesced_chain_is_unhealthy_only_in_a_planned_stop)
+{
+    make_healthy();
+    chains[0].is_frozen = true;
+    struct view_health health = view_health(&view);
+    ck_assert(view_is_healthy(&health));
+    ck_assert_uint_eq(health.chains_frozen, 1);
+    view.stop = CATENA_STOP_DONE;
+    health = view_health(&view);
+    ck_assert(!view_is_healthy(&health));
+}
+END_TEST
+
+SUITE_MAIN("server_health", quiesced_chain_is_unhealthy_only_in_a_planned_stop,
+           failed_probe_counts_without_the_control_thread,
            chain_that_cannot_resume_holds_no_host_back,
            host_is_not_ready_while_the_masters_are_rolled_back,
            lacking_disk_holds_a_start_back_only_while_chains_are_short,
