@@ -90,7 +90,8 @@ enum wire_admin_op {
     WIRE_ADMIN_BUCKET_CHANGES = 47,
     /* R151. a = chain, b = the epoch of its newest restart. CONDITION: that is another one */
     WIRE_ADMIN_HISTORY_DISCARD = 48,
-    /* D182. a = host number; payload = b bytes of alarms, then notices. Not replicated */
+    /* D182. a = host number, or 0 for the sending gateway; payload = b bytes of alarms, then
+     * notices. Not replicated */
     WIRE_ADMIN_HOST_REPORT = 49,
     /* R175. payload = ids of encryption keys: the first a to block, the others to allow. Answered
      * when all heads know */

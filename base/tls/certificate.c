@@ -295,6 +295,11 @@ struct certificate *certificate_read(const char *path, struct text *error)
 
 /* ---- peers ---- */
 
+int64_t certificate_begin_s(const X509 *x509)
+{
+    return seconds_of(X509_get0_notBefore(x509));
+}
+
 int64_t certificate_end_s(const X509 *x509)
 {
     return seconds_of(X509_get0_notAfter(x509));

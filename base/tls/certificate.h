@@ -93,7 +93,8 @@ char *certificate_time_format(int64_t seconds, char *out);
  * grants is read apart (limits.h). ret_name is also set if only the dates or the role are wrong. */
 bool certificate_judge(const struct certificate *ours, X509 *theirs, bool is_server, int64_t now_s,
                        struct certificate_name *ret_name, char *why, size_t why_size);
-/* When the certificate expires, in seconds since 1970. */
+/* When the certificate becomes valid, and when it expires, in seconds since 1970. */
+int64_t certificate_begin_s(const X509 *x509);
 int64_t certificate_end_s(const X509 *x509);
 /* Writes the sentence for an expired certificate, with what to do, into `why`. Returns why. */
 char *certificate_say_expired(const struct certificate_name *name, int64_t ends_s, char *why,

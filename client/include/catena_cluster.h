@@ -271,7 +271,8 @@ CATENA_API enum catena_status catena_admin_transfer_leader(struct catena_client 
 CATENA_API enum catena_status catena_admin_node_remove(struct catena_client *client, uint32_t id);
 /* For the supervisor of a host, such as `catena server`: replaces the sentences that the cluster's
  * status shows for that host number. Each text may be "", and has at most 480 bytes. They expire
- * after 30 s and are lost with the leader, so repeat them. */
+ * after 30 s and are lost with the leader, so repeat them. A gateway reports on itself with host 0;
+ * that report also ends with its connection. */
 CATENA_API enum catena_status catena_admin_host_report(struct catena_client *client, uint32_t host,
                                                        const char *alarms, const char *notices);
 /* The chains of a node move to others while everything goes on; afterwards it can be removed. A

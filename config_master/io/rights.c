@@ -39,6 +39,8 @@ static unsigned who_may_ask(const struct wire_admin *admin)
     case WIRE_ADMIN_QUOTA_LIST:
     case WIRE_ADMIN_BUCKET_VERSIONING:
         return GATEWAY | OPERATOR;
+    case WIRE_ADMIN_HOST_REPORT: /* a gateway speaks only for itself */
+        return admin->a == 0 ? GATEWAY | OPERATOR : OPERATOR;
     default:
         return OPERATOR;
     }

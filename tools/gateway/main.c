@@ -27,6 +27,7 @@
 #include "tools/gateway/options.h"
 #include "tools/gateway/response/early.h"
 #include "tools/gateway/service.h"
+#include "tools/gateway/state/alarms.h"
 #include "tools/gateway/state/audit.h"
 #include "tools/gateway/state/bucket_usage.h"
 #include "tools/gateway/state/file_watch.h"
@@ -426,6 +427,8 @@ static bool start(struct daemon *daemon, struct text *error)
     }
     bool is_good = daemon->server != NULL && start_admin(daemon, http, error) &&
                    start_website(daemon, http, error);
+    if (is_good && http.certificate != NULL)
+        gw_alarms_note_certificate(&daemon->gateway, http.certificate);
     release_pems(&pems);
     return is_good;
 }
@@ -466,6 +469,8 @@ static bool reload_certificate(struct daemon *daemon, struct text *error)
     bool is_good = read_pems(daemon, &pems, error) &&
                    http_server_renew(daemon->server, text_of_pem(pems.certificate),
                                      text_of_pem(pems.private_key), error);
+    if (is_good)
+        gw_alarms_note_certificate(&daemon->gateway, text_of_pem(pems.certificate));
     if (is_good && daemon->website != NULL)
         is_good = http_server_renew(daemon->website, text_of_pem(pems.certificate),
                                     text_of_pem(pems.private_key), error);

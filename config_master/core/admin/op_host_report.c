@@ -6,11 +6,12 @@
 void cm_op_host_report(struct cm_core *core, struct cm_request *request)
 {
     struct slice texts = request->payload == NULL ? slice_of_text("") : buf_slice(request->payload);
-    if (request->a == 0 || request->a > UINT32_MAX || request->b > texts.length) {
+    if (request->a > UINT32_MAX || request->b > texts.length) {
         cm_request_reply(core, request, ERR_INVALID, 0, 0, "the host's report is malformed");
         return;
     }
-    cm_host_reports_take(core, (uint32_t)request->a, slice_of(texts.data, request->b),
+    cm_host_reports_take(core, (uint32_t)request->a, request->conn,
+                         slice_of(texts.data, request->b),
                          slice_of(texts.data + request->b, texts.length - request->b));
     cm_request_reply(core, request, ERR_OK, 0, 0, "%s", "");
 }

@@ -44,9 +44,10 @@ struct cm_jobs {
     struct cm_job_summary summaries[CM_JOB_COUNT];
 };
 
-/* What a host has last reported about itself (host_reports.h). */
+/* What a host or a gateway has last reported about itself (host_reports.h). */
 struct cm_host_report {
-    uint32_t host;
+    uint32_t host;     /* 0: it is a gateway's */
+    uint64_t conn;     /* the gateway's connection, with which its report ends; 0 for a host */
     uint64_t until_us; /* the slot is free from then on */
     char alarms[CM_HOST_TEXT_SIZE];
     char notices[CM_HOST_TEXT_SIZE];

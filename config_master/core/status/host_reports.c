@@ -8,7 +8,8 @@ enum { REPORT_LIFETIME_US = 30000000, ALARMS_BYTES_MAX = 600 };
 
 static bool is_current(const struct cm_core *core, const struct cm_host_report *report)
 {
-    return core->now_us < report->until_us;
+    return core->now_us < report->until_us &&
+           (report->host != 0 || map_get(&core->conns, report->conn) != NULL);
 }
 
 static bool has_alarms(const struct cm_core *core, const struct cm_host_report *report)
@@ -17,12 +18,13 @@ static bool has_alarms(const struct cm_core *core, const struct cm_host_report *
 }
 
 /* The host's own, or a free one. Failing that, an alarm takes the place of a notice. */
-static struct cm_host_report *find_slot(struct cm_core *core, uint32_t host, bool is_alarm)
+static struct cm_host_report *find_slot(struct cm_core *core, uint32_t host, uint64_t conn,
+                                        bool is_alarm)
 {
     struct cm_host_report *found = NULL;
     for (size_t i = 0; i < CM_HOST_REPORTS; i++) {
         struct cm_host_report *report = &core->status->hosts[i];
-        if (report->host == host)
+        if (report->host == host && report->conn == conn)
             return report;
         if (!is_current(core, report) || (found == NULL && is_alarm && !has_alarms(core, report)))
             found = report;
@@ -38,13 +40,15 @@ static void copy_line(char out[CM_HOST_TEXT_SIZE], struct slice text)
     out[length] = '\0';
 }
 
-void cm_host_reports_take(struct cm_core *core, uint32_t host, struct slice alarms,
+void cm_host_reports_take(struct cm_core *core, uint32_t host, uint64_t conn, struct slice alarms,
                           struct slice notices)
 {
-    struct cm_host_report *report = find_slot(core, host, alarms.length > 0);
+    conn = host == 0 ? conn : 0;
+    struct cm_host_report *report = find_slot(core, host, conn, alarms.length > 0);
     if (report == NULL)
         return;
     report->host = host;
+    report->conn = conn;
     report->until_us = alarms.length + notices.length == 0 ? 0 : core->now_us + REPORT_LIFETIME_US;
     copy_line(report->alarms, alarms);
     copy_line(report->notices, notices);

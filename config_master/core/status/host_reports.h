@@ -7,8 +7,9 @@
 #include "base/text.h"
 #include "config_master/core/cm_core.h"
 
-/* Replaces the host's report. Each text is cut off at its limit. */
-void cm_host_reports_take(struct cm_core *core, uint32_t host, struct slice alarms,
+/* Replaces the host's report, or for host 0 that of the gateway on `conn` (D254). Each text is cut
+ * off at its limit. */
+void cm_host_reports_take(struct cm_core *core, uint32_t host, uint64_t conn, struct slice alarms,
                           struct slice notices);
 void cm_host_reports_print_alarms(const struct cm_core *core, struct text *text);
 void cm_host_reports_add_notices(const struct cm_core *core, struct wire_message *message);

@@ -74,7 +74,7 @@ class Site:
 
     def start(self):
         self.process = start(
-            f"env CATENA_ROOT_SECRET={SECRET} catena server {self.name} --chains 3 --cluster-port {self.port} "
+            f"env HOME=$PWD CATENA_ROOT_SECRET={SECRET} catena server {self.name} --chains 3 --cluster-port {self.port} "
             f"--s3-listen 127.0.0.1:{self.port + 50} --admin-listen off --health-listen off "
             "--gateway-option encryption-keys=keys",
             f"{self.name}.log",

@@ -14,8 +14,10 @@ fi
 . "$(dirname "$0")/../lib/daemons.sh"
 # shellcheck source=tests/integration/cli/server_mishaps.sh
 . "$repository/tests/integration/cli/server_mishaps.sh"
+# shellcheck source=tests/integration/cli/server_alarms.sh
+. "$repository/tests/integration/cli/server_alarms.sh"
 ip link set lo up
-unset "${!CATENA_@}" "${!AWS_@}" NOTIFY_SOCKET HTTP_PROXY http_proxy
+unset "${!CATENA_@}" "${!AWS_@}" NOTIFY_SOCKET STATE_DIRECTORY HTTP_PROXY http_proxy
 export PATH=$bin:$PATH AWS_EC2_METADATA_DISABLED=true AWS_DEFAULT_REGION=us-east-1
 
 # ---- helpers: each case runs in a directory of its own ----

@@ -16,7 +16,7 @@ kubectl create token default >"$work/sts/token"
 kubectl create serviceaccount app >/dev/null
 
 CATENA_STS_ROLES=$work/sts/roles.json CATENA_BUCKETS=uploads CATENA_ACCESS_KEYS='app secret-of-the-app uploads:write' \
-    "$1/catena" server --s3-listen 127.0.0.1:8333 "$work/data" >"$work/server.log" 2>&1 &
+    HOME=$work "$1/catena" server --s3-listen 127.0.0.1:8333 "$work/data" >"$work/server.log" 2>&1 &
 server=$!
 CATENA_SERVER=$work/data until_true 120 "the server is ready" paced "$1/catena" health ready
 

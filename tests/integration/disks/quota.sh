@@ -34,7 +34,7 @@ set_quota() { btrfs qgroup limit "$1M" "$disk" || die "btrfs qgroup limit"; }
 begin() {
     case $kind in
     server)
-        "$catena" server --chains 4 --s3-listen off "$disk/data" >>"$work/node-1.log" 2>&1 </dev/null &
+        HOME=$work "$catena" server --chains 4 --s3-listen off "$disk/data" >>"$work/node-1.log" 2>&1 </dev/null &
         pid_of[node-1]=$!
         ;;
     values) start_node 1 --purge-grace 100ms --values-dir "$disk" ;;

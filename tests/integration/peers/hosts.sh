@@ -17,6 +17,7 @@ declare -A absent_disk_of # a directory that the host lists although it does not
 export CATENA_PEERS=a,b,c CATENA_CLUSTER_SECRET=the-secret-of-this-test CATENA_CHAINS=12
 export CATENA_ROOT_KEY=admin CATENA_ROOT_SECRET=a-long-root-secret CATENA_BUCKETS=data
 export CATENA_MASTER_OPTIONS=settle=1s
+export HOME=$work # a single host keeps the markers of its mounts there
 
 ip link set lo up
 ip link add switch type bridge || no_namespaces

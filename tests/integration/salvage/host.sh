@@ -10,7 +10,7 @@ put() { printf %s "$2" | must put - "data/$1"; }
 flip() { printf '\xa5\x5a' | dd of="$1" bs=1 seek="$2" conv=notrunc status=none; }
 damaged_copy() { rm -rf "$work/copy" "$work/out" && cp -a "$work/host" "$work/copy"; }
 
-"$catena" server --s3-listen off --admin-listen off --health-listen off --cluster-port "$(free_port)" --chains 4 \
+HOME=$work "$catena" server --s3-listen off --admin-listen off --health-listen off --cluster-port "$(free_port)" --chains 4 \
     --buckets data "$work/host" >"$work/host.log" 2>&1 </dev/null &
 pid_of[host]=$!
 export CATENA_SERVER=$work/host

@@ -19,11 +19,13 @@ static enum cli_exit serve(const struct cli *cli, struct server *server, struct 
     if (!preflight_settings(settings, server->binaries, error))
         return cli_error(cli, CLI_USAGE, "%s", text_cstr(error));
     const char *peers = settings->values[SERVER_PEERS];
+    bool has_other_hosts = peers != NULL && strchr(peers, ',') != NULL;
     const struct volumes_options disks = {
         .directories = &settings->directories,
         .values_directories = &settings->values_directories,
         .allows_same_disk = settings->allows_same_disk,
-        .has_other_hosts = peers != NULL && strchr(peers, ',') != NULL,
+        .has_other_hosts = has_other_hosts,
+        .uses_markers = !has_other_hosts,
     };
     bool can_start =
         volumes_open(&server->volumes, &disks, error) && preflight_ports(settings, error);

@@ -26,10 +26,11 @@ enum {
     CALL_MS = 3000,
     POLL_MIN_MS = 20, /* right after a process has started or ended */
     POLL_MAX_MS = 1000,
-    CHAINS_PER_POLL_MS = 8, /* each poll costs the leader a pass over all chains */
-    QUIET_WAIT_MS = 2000,   /* a shorter wait is not logged */
-    STRAGGLERS_MS = 15000,  /* how long a restart waits for the last nodes */
-    LAST_CHAINS_MS = 5000,  /* and, once a chain serves, for the others */
+    CHAINS_PER_POLL_MS = 8,   /* each poll costs the leader a pass over all chains */
+    QUIET_WAIT_MS = 2000,     /* a shorter wait is not logged */
+    STRAGGLERS_MS = 15000,    /* how long a restart waits for the last nodes */
+    LAST_CHAINS_MS = 5000,    /* and, once a chain serves, for the others */
+    UNREADY_ALARM_MS = 20000, /* longer than a restart of the gateway */
     DRAIN_POLL_US = 500000,
     LEADERLESS_MS = 2500, /* longer than an election */
     DEPARTURE_MS = 5000,
@@ -72,6 +73,7 @@ struct control {
     uint64_t resume_due_ms;
     uint64_t changed_ms;
     uint64_t waiting_since_ms;
+    uint64_t excused_ms; /* when the host was last ready, or the cluster did not serve */
     struct text logged_wait;
     uint64_t backup_due_ms;
     uint64_t files_verified_ms;
@@ -292,6 +294,16 @@ static bool follow_disks(struct control *control, struct text *why)
                         text_cstr(&server->volumes.items[server->volumes.count].problem));
 }
 
+/* D254: what the host has long waited for, although every chain serves; or NULL. */
+static const char *own_trouble(struct control *control)
+{
+    if (control->logged_wait.length == 0 || control->view == NULL ||
+        health_serving(control->view) != NULL || view_health(control->view).chains_down > 0)
+        control->excused_ms = clock_ms();
+    return clock_ms() < control->excused_ms + UNREADY_ALARM_MS ? NULL
+                                                               : text_cstr(&control->logged_wait);
+}
+
 /* One round. False: the host is not ready, and `why` says what it waits for. */
 static bool advance(struct control *control, struct text *why)
 {
@@ -312,10 +324,11 @@ static bool advance(struct control *control, struct text *why)
         control->wants_gateway = false;
     if (!control->has_plan || !apply_plan(control))
         return false;
+    const char *trouble = own_trouble(control);
     if (control->view != NULL) {
         disk_watch_invite(&control->disks, control->server, control->peers, control->view);
         disk_watch_report(&control->disks, control->server, control->peers, control->plan.host,
-                          control->client, control->view);
+                          trouble, control->client, control->view);
     }
     if (outcome != PEERS_OK)
         return false;
@@ -545,8 +558,10 @@ static void pause_between_rounds(const struct control *control)
 void *control_run(void *context)
 {
     struct server *server = context;
-    struct control control = {
-        .server = server, .changed_ms = clock_ms(), .files_verified_ms = clock_ms()};
+    struct control control = {.server = server,
+                              .changed_ms = clock_ms(),
+                              .excused_ms = clock_ms(),
+                              .files_verified_ms = clock_ms()};
     struct text why;
     text_init(&why);
     describe_host(server, &control.options);

@@ -157,7 +157,7 @@ static void list_failures(struct server *server, const struct catena_cluster *vi
 }
 
 void disk_watch_report(struct disk_watch *watch, struct server *server, struct peers *peers,
-                       const char *host, struct catena_client *client,
+                       const char *host, const char *waits_for, struct catena_client *client,
                        const struct catena_cluster *view)
 {
     struct words failures = {0};
@@ -166,6 +166,8 @@ void disk_watch_report(struct disk_watch *watch, struct server *server, struct p
     if (!view_health(view).has_leader)
         return;
     list_failures(server, view, &failures);
+    if (waits_for != NULL)
+        words_add(&failures, "the server is not ready: it waits for %s", waits_for);
     peers_report_authority(peers, &alarms, &notices);
     disk_report_alarms(&server->volumes, host, &failures, &alarms);
     disk_report_notices(&server->volumes.inventory, host, clock_wall_ms(), &notices);

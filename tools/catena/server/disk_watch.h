@@ -22,9 +22,10 @@ enum volumes_change disk_watch_check(struct disk_watch *watch, struct server *se
 /* Lets the next check admit the directories of other hosts that may be donors here (R207). */
 void disk_watch_invite(struct disk_watch *watch, struct server *server, const struct peers *peers,
                        const struct catena_cluster *view);
-/* Sends the report if it has changed or is due. */
+/* Sends the report if it has changed or is due. `waits_for` is NULL, or says why the host has long
+ * been unready. */
 void disk_watch_report(struct disk_watch *watch, struct server *server, struct peers *peers,
-                       const char *host, struct catena_client *client,
+                       const char *host, const char *waits_for, struct catena_client *client,
                        const struct catena_cluster *view);
 
 #endif

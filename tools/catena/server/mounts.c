@@ -183,6 +183,13 @@ bool mount_find(const char *path, struct mount *ret_mount)
 
 /* ---- what should be mounted ---- */
 
+bool mount_is_gone(const char *point, bool was_whole, const struct mount *current)
+{
+    if (strcmp(current->point, point) == 0)
+        return was_whole && !current->is_whole;
+    return point[0] != '\0' && path_is_within(point, current->point);
+}
+
 static void add_fstab(struct words *points)
 {
     char buffer[2 * PATH_MAX];

@@ -25,6 +25,8 @@ bool path_is_within(const char *inner, const char *outer);
 /* The mount that holds the resolved path, or would if the path existed. A directory that is bound
  * onto itself, as by systemd's ReadWritePaths=, does not count. False: the kernel does not tell. */
 bool mount_find(const char *path, struct mount *ret_mount);
+/* For a path that was on the mount at `point` ("": unknown), and is now on `current`. */
+bool mount_is_gone(const char *point, bool was_whole, const struct mount *current);
 /* True if fstab or a systemd mount unit names a mount point that would hold the path instead of
  * `current`. */
 bool mount_is_pending(const char *path, const struct mount *current, char ret_point[PATH_MAX]);

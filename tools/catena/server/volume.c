@@ -239,10 +239,7 @@ static bool check_is_mounted(const char *directory, const struct inventory *inve
                             "or start without %s",
                             point, directory);
     (void)inventory_find(inventory, directory, &former);
-    bool is_gone = strcmp(mount.point, former.mount_point) == 0
-                       ? former.is_whole && !mount.is_whole
-                       : path_is_within(former.mount_point, mount.point);
-    return !is_gone || former.mount_point[0] == '\0' ||
+    return !mount_is_gone(former.mount_point, former.is_whole, &mount) ||
            fail_because(why, "%s is not mounted: mount its disk or a new one, or start without %s",
                         former.mount_point, directory);
 }

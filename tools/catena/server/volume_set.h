@@ -10,6 +10,7 @@ struct volumes_options {
     const struct words *values_directories; /* one for each directory; NULL or empty: none */
     bool allows_same_disk;
     bool has_other_hosts;
+    bool uses_markers; /* marker.h */
 };
 
 struct volumes {

@@ -10,6 +10,7 @@
 #include "tools/catena/peers/host_files.h"
 #include "tools/catena/server/backing.h"
 #include "tools/catena/server/home.h"
+#include "tools/catena/server/marker.h"
 #include "tools/catena/server/mounts.h"
 
 enum { QUOTED_SIZE = 1024 };
@@ -302,12 +303,26 @@ static void load_inventory(struct volumes *volumes, uint32_t host)
         volumes->inventory = inventory_read(newest->directory);
 }
 
+/* R219. */
+static bool check_markers(const struct volumes *volumes, struct text *error)
+{
+    for (size_t i = 0; i < volumes->listed; i++)
+        if (!volumes->options.uses_markers || volume_has(&volumes->items[i], "volume") ||
+            volume_has(&volumes->items[i], "volume" SMALL_FILE_COPY_SUFFIX))
+            return true;
+    text_clear(error);
+    for (size_t i = 0; i < volumes->listed; i++)
+        marker_check(volumes->items[i].directory, error);
+    return error->length == 0;
+}
+
 bool volumes_open(struct volumes *volumes, const struct volumes_options *options,
                   struct text *error)
 {
     uint32_t host = 0;
     *volumes = (struct volumes){.options = *options, .listed = options->directories->count};
-    if (!read_all(volumes, error) || !find_host(volumes, &host, error))
+    if (!read_all(volumes, error) || !find_host(volumes, &host, error) ||
+        !check_markers(volumes, error))
         return false;
     load_inventory(volumes, host);
     for (size_t i = 0; i < volumes->listed; i++) {
@@ -524,6 +539,9 @@ bool volumes_store(struct volumes *volumes, const struct peers_plan *plan, struc
      * is put back to before this start. */
     for (int i = 0; i < (volumes->listed > 1 ? 2 : 1) && !volumes->is_inventory_stored; i++)
         store_inventory(volumes);
+    for (size_t i = 0; i < volumes->count && !volumes->is_inventory_stored; i++)
+        if (volumes->options.uses_markers)
+            marker_store(volumes->items[i].directory);
     volumes->is_inventory_stored = true;
     return true;
 }

@@ -114,6 +114,10 @@ struct gateway {
     const char *address;          /* of the S3 listener, as bound */
     uint32_t port;                /* of the service */
     atomic_uint admin_port;       /* of that page; 0: there is none */
+    _Atomic int64_t
+        https_begin_s;           /* since 1970: the whole chain of --tls-cert is valid from then */
+    _Atomic int64_t https_end_s; /* and until then; 0: there is none */
+    bool has_alarms;             /* as last reported (alarms.h) */
     atomic_bool is_draining;
     atomic_uint api_changes; /* in flight; a graceful shutdown waits for their responses */
     struct gw_places requests;

@@ -5,6 +5,7 @@
 #include "base/daemon/log.h"
 #include "base/paused.h"
 #include "base/system/clock.h"
+#include "tools/gateway/state/alarms.h"
 #include "tools/gateway/state/key_tables.h"
 #include "tools/gateway/state/ticker.h"
 #include "tools/gateway/text/encode.h"
@@ -86,6 +87,7 @@ static void ask(void *context)
     catena_key_table_release(&changes.table);
     refresh->has_failed = false;
     atomic_store(&gateway->keys_asked_us, asked_us);
+    gw_alarms_report(gateway); /* the leader has just answered */
 }
 
 struct gw_keys_refresh *gw_keys_refresh_start(struct gateway *gateway)

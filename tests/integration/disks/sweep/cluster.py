@@ -84,6 +84,7 @@ class Cluster:
         self.is_new = False
         self.s3 = S3(f"{self.hosts[0].address}:8333")
         self.environment = {name: value for name, value in os.environ.items() if not name.startswith("CATENA_")}
+        self.environment["HOME"] = str(logs)  # a single host keeps the markers of its mounts there
 
     def say(self, text):
         now = time.time()

@@ -60,7 +60,7 @@ static const char *const table[OP_COUNT] = {
     [WIRE_ADMIN_KEY_CHANGES] = "...go.",
     [WIRE_ADMIN_BUCKET_CHANGES] = "...go.",
     [WIRE_ADMIN_HISTORY_DISCARD] = "....o.",
-    [WIRE_ADMIN_HOST_REPORT] = "....o.",
+    [WIRE_ADMIN_HOST_REPORT] = "...go.",
     [WIRE_ADMIN_KEYS_BLOCK] = "....o.",
     [WIRE_ADMIN_KEYS_BLOCK + 1] = "....o.",
 };
@@ -83,6 +83,9 @@ START_TEST(each_operation_is_for_the_roles_of_the_table)
         expect(&message, table[op] == NULL ? "....o." : table[op], /* not in use */
                text_format(what, sizeof what, "operation %u", op));
     }
+    const struct wire_message of_host = {.type = WIRE_ADMIN,
+                                         .u.admin = {.op = WIRE_ADMIN_HOST_REPORT, .a = 1}};
+    expect(&of_host, "....o.", "the report of a host");
 }
 END_TEST
 

@@ -44,7 +44,7 @@ START_TEST(a_report_is_shown_until_it_is_replaced_or_expires)
     world_run(&world, 11000000);
     ck_assert(!has(status()->text, "Alarm"));
     ck_assert_int_eq(report(1, "Short.", 7), ERR_INVALID);
-    ck_assert_int_eq(report(0, "", 0), ERR_INVALID);
+    ck_assert_int_eq(report(UINT64_C(1) << 32, "", 0), ERR_INVALID);
     world_release(&world);
 }
 END_TEST
@@ -61,5 +61,23 @@ START_TEST(notices_of_many_hosts_keep_no_alarm_out)
 }
 END_TEST
 
-SUITE_MAIN("cm_host_report", a_report_is_shown_until_it_is_replaced_or_expires,
+START_TEST(each_gateway_has_a_report_that_ends_with_its_connection)
+{
+    start();
+    uint64_t first = conn;
+    ck_assert_int_eq(report(0, "First.", 6), ERR_OK);
+    ck_assert_int_eq(report(1, "Host.", 5), ERR_OK);
+    conn = world_connect(&world, WIRE_ROLE_CLIENT, 0, 0);
+    ck_assert_int_eq(report(0, "Second.", 7), ERR_OK);
+    ck_assert(has(status()->text, "First.") && has(status()->text, "Second."));
+    world_step(&world, &(struct cm_event){.kind = CM_EVENT_DISCONNECTED, .conn = first});
+    ck_assert(!has(status()->text, "First.") && has(status()->text, "Second."));
+    ck_assert_int_eq(report(0, "", 0), ERR_OK);
+    ck_assert(!has(status()->text, "Second.") && has(status()->text, "Host."));
+    world_release(&world);
+}
+END_TEST
+
+SUITE_MAIN("cm_host_report", each_gateway_has_a_report_that_ends_with_its_connection,
+           a_report_is_shown_until_it_is_replaced_or_expires,
            notices_of_many_hosts_keep_no_alarm_out)
