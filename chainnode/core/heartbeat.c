@@ -64,8 +64,9 @@ void cn_recv_beat_reply(struct cn_core *core, const struct wire_beat_reply *repl
         struct text text;
         text_init(&text);
         text_append(&text, "the master refuses this node: ");
-        /* An older copy of a directory gets DUPLICATE_ID too, although no other process lives. */
-        if (reply->err != ERR_DUPLICATE_ID || reply->text.length == 0)
+        /* The other two stand for several causes, such as a removed node or an older copy of a
+         * directory, which their own texts would contradict. */
+        if (reply->err == ERR_WRONG_CLUSTER || reply->text.length == 0)
             text_append(&text, "%s. ", err_text((enum err)reply->err));
         text_append_escaped(&text, slice_of(reply->text.data, reply->text.length > TEXT_BYTES_MAX
                                                                   ? TEXT_BYTES_MAX

@@ -766,7 +766,9 @@ static int run_once(const struct node_settings *settings, int report_fd, uint32_
                  node->worker_pid, supervisor_pid, node->address, settings->own.directory);
         node_loop(node);
         if (node->is_halted && !node->runs_again) {
-            log_error("halted", "err=%s", err_name(node->halt_err));
+            char quoted[2 * TEXT_BYTES];
+            log_error("halted", "err=%s text=%s", err_name(node->halt_err),
+                      log_quote(slice_of_text(node->halt_text), quoted, sizeof quoted));
             (void)fprintf(stderr, "catena-node: %s\n", node->halt_text);
             status = node->wants_again ? SUPERVISOR_AGAIN : 1;
         }

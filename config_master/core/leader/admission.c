@@ -118,7 +118,8 @@ static enum admission decide_donor(enum cm_donor donor, const char **ret_why)
         [CM_DONOR_NOT_NEEDED] =
             "it was drained and removed, and no repair needs its data now. It is admitted as a "
             "donor if it is started while data is missing or corrupt. To use this machine again, "
-            "start it with an empty directory",
+            "start it with an empty directory (in Kubernetes, a new volume claim), or take the "
+            "node back with catena admin node-undrain and its id",
         [CM_DONOR_JUST_REMOVED] =
             "it was drained and removed. Start it again if a repair needs its data; to use this "
             "machine again, start it with an empty directory",

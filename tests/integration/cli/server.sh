@@ -524,6 +524,8 @@ case_node_removed() {
     refused 1 node-102 catena health started
     say "it is taken back while it waits for its next start"
     until_true 60 "the pauses are long" grep 'process_exited name=node-102 .*restart_ms=6400' log
+    refused 1 'node-102 to start.*refuses this node: node 102: it was drained.*empty directory.*node-undrain' catena health started
+    grep -q 'event=halted err=WRONG_DISK text=.*node-undrain' log || complain "the log event has no remedy"
     sleep 3 # longer than a node that stands by takes between two requests
     must catena admin node-undrain 102
     await replicated

@@ -77,6 +77,11 @@ static bool relay_output(struct child *child)
     return true;
 }
 
+const char *child_failure(const struct child *child)
+{
+    return child->error.length > 0 ? text_cstr(&child->error) : "see the host's log";
+}
+
 void child_read_output(struct child *child)
 {
     (void)relay_output(child);

@@ -52,6 +52,8 @@ void child_hurry(struct child *child, uint64_t now_ms);
 void child_read_output(struct child *child);
 void child_read_ready(struct child *child, uint64_t now_ms);
 void child_exited(struct child *child, int wait_status, uint64_t now_ms);
+/* The last error that the process has printed, or where to look. Valid until the child changes. */
+const char *child_failure(const struct child *child);
 void child_release(struct child *child);
 
 #endif

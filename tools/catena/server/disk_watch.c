@@ -151,7 +151,7 @@ static void list_failures(struct server *server, const struct catena_cluster *vi
         if (is_failing(child) && child->failures >= FAILURES_REPORTED &&
             view_node(view, volume->record.node) != NULL)
             words_add(failures, "the node of %s cannot start: %s", volume->directory,
-                      child->error.length > 0 ? text_cstr(&child->error) : "see the host's log");
+                      child_failure(child));
     }
     server_unlock(server);
 }

@@ -128,8 +128,9 @@ bool server_check(const struct server *server, enum health_check check, struct t
         /* The control thread, which passes this on, may hang on a disk. */
         return fail_because(why, "waiting for %s", server->gateway_waits_for);
     else if (node != NULL && !tolerates_absent_node(server, check))
-        return fail_because(why, "waiting for %s to start%s", node->name,
-                            node->failures > 0 ? "; the server's log says why it has failed" : "");
+        return fail_because(why, "waiting for %s to start%s%s", node->name,
+                            node->failures > 0 ? "; it has failed: " : "",
+                            node->failures > 0 ? child_failure(node) : "");
     return server->waits_for[check].length == 0 ||
            fail_because(why, "waiting for %s", text_cstr(&server->waits_for[check]));
 }
