@@ -7,6 +7,8 @@ image:
   tag: ""
   pullPolicy: IfNotPresent
 imagePullSecrets: []
+# The image for `helm test`. It needs sh, and curl 7.88 or newer. Default: docker.io/curlimages/curl:8.11.1.
+testImage: ""
 
 # The number of pods: 1, or 3 and more. Each pod is one Catena host.
 hosts: 3
