@@ -30,6 +30,6 @@ function(integration_script name script timeout)
                        ENVIRONMENT_MODIFICATION CATENA_SERVER=set:off) # or commands would find any server of this host
 endfunction()
 
-foreach(folder lib chaos cli cluster coding containers copies disks endurance library manual mount overload peers platforms release s3 salvage sampled tls)
+foreach(folder lib chaos cli cluster coding containers copies disks endurance kubernetes library manual mount overload peers platforms release s3 salvage sampled tls)
   add_subdirectory(${folder})
 endforeach()

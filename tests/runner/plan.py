@@ -202,6 +202,9 @@ PARTS = {
     "containers": integration(9, "the container image, the Compose files and the Helm chart", long_tests("containers", alone), [
         named("container_(run|compose_three_containers|chart_values)", alone),
     ], ("containers",)),
+    "kubernetes": integration(30, "the Helm chart in a real Kubernetes, under load", long_tests("kubernetes", alone), [
+        named("kubernetes_sampled", alone),
+    ]),
     "releases": integration(13, "what a release consists of, benchmarks, upgrades from every release", long_tests("release", few_wait), [
         named("packages|release_artifacts", alone),
         Step("", "release", "-L ^long$ -R ^released_cluster_", few_wait, sample=1),

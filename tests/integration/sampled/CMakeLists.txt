@@ -64,3 +64,6 @@ set_tests_properties(chaos_pairs_sampled chaos_bank_sampled chaos_coding_sampled
 # Other platforms: the whole product is built, and a sample of the unit tests.
 integration_script(platform_newest_sampled ../platforms/newest.sh 3400 long ${seed})
 integration_script(platform_arm64_sampled ../platforms/arm64.sh 3400 long ${seed})
+
+# The upgrade of the Helm chart.
+integration_script(kubernetes_sampled ../kubernetes/run.sh 1500 long ${bin} ${CMAKE_BINARY_DIR}/kubernetes install_released upgrade)
