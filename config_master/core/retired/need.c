@@ -143,8 +143,9 @@ enum cm_need cm_retired_need(const struct cm_core *core, enum wire_retired_kind 
         cm_state_setting(core->state, "delete-after", CM_DELETE_AFTER_SECONDS) * 1000000;
     bool is_full =
         owner != NULL && (owner->is_full || cm_space_used_percent(owner) >= CM_SPACE_FILL_PERCENT);
-    if (is_full && grace_us > FULL_DISK_GRACE_US)
-        grace_us = FULL_DISK_GRACE_US;
+    /* While the disk refuses puts, so do all chains that it still has (D247). */
+    if (is_full)
+        grace_us = u64_min(grace_us, owner->is_full ? 0 : FULL_DISK_GRACE_US);
     if (is_full && PLANTED(R146_FULL_DISK_SKIPS_ALL))
         return CM_NEED_NONE;
     /* A node that has just returned may get its role back. */

@@ -227,15 +227,35 @@ START_TEST(an_order_lapses_with_its_epoch)
 }
 END_TEST
 
-START_TEST(a_full_disk_shortens_the_grace_period_and_nothing_else)
+START_TEST(a_nearly_full_disk_shortens_the_grace_period)
 {
     start(4);
     uint32_t chain = drain();
-    run_s(60);
+    struct world_node *node = world_node(&world, DRAINED);
+    node->profile = (struct wire_node_profile){.capacity = 100 * GIB, .free = GIB};
+    node->data_bytes = 99 * GIB;
+    run_s(30);
+    ck_assert(!may_delete(chain));
+    run_s(30);
+    ck_assert(may_delete(chain));
+    world_release(&world);
+}
+END_TEST
+
+START_TEST(a_disk_that_refuses_puts_ends_the_grace_period_and_nothing_else)
+{
+    start(4);
+    uint32_t chain = drain();
     ck_assert(!may_delete(chain));
     world_node(&world, DRAINED)->has_no_space = true;
     ck_assert(may_delete(chain));
     head(chain)->losses[chain] = DAMAGE;
+    run_s(70);
+    ck_assert(!may_delete(chain));
+    head(chain)->losses[chain] = 0;
+    run_s(1);
+    ck_assert(may_delete(chain));
+    lose(head(chain)->id);
     run_s(70);
     ck_assert(!may_delete(chain));
     world_release(&world);
@@ -696,7 +716,8 @@ SUITE_MAIN("cm_retired", a_replica_is_listed_while_it_has_no_role_and_is_on_the_
            replicas_that_the_list_lacks_are_adopted_from_the_reports,
            orders_are_committed_together_before_any_is_given,
            a_committed_order_is_not_given_while_the_copy_is_needed, an_order_lapses_with_its_epoch,
-           a_full_disk_shortens_the_grace_period_and_nothing_else,
+           a_nearly_full_disk_shortens_the_grace_period,
+           a_disk_that_refuses_puts_ends_the_grace_period_and_nothing_else,
            a_chain_that_lacks_a_replica_needs_its_stale_ones,
            below_the_level_the_same_predicate_decides_without_a_record,
            a_slot_is_listed_and_ordered_and_then_forgotten,
