@@ -91,7 +91,9 @@ enum wire_rescue_step {
     F(U32, part_count, 0)                                                                          \
     F(ID128, multi, 0)                                                                             \
     F(U8, protection, 0)                                                                           \
-    F(U64, retain_ms, 0)
+    F(U64, retain_ms, 0)                                                                           \
+    F(U64, mtime_ms, 0)   /* this and the next are zero from earlier releases */                   \
+    F(ORIGIN, version, 0) /* the update that changed it last */
 
 /* node -> operator. The payload is the inline value or the manifest (NEXT), or the chunk. */
 #define WIRE_FIELDS_rescued(F)                                                                     \

@@ -64,7 +64,14 @@ struct catena_lost_object {
     /* A hash of its bucket, key, value and metadata. A dry run does not know what a recovery from
      * another copy would have written; this finds the objects that both have. */
     uint64_t fingerprint;
+    uint64_t mtime_ms; /* when it was written; 0: its node runs an older release */
+    bool has_newer;    /* its own bucket has a later write of the key */
 };
+/* A recovered version keeps its time, and has a source id (catena_import.h) of this prefix and
+ * "LOST:SEEN", both as catena_version_format() writes them. LOST orders the lost versions of a key.
+ * SEEN is catena_version_item.version of what the key had in its own bucket, 0.0 for nothing, or
+ * the word "newer" if that was a later write. Below feature level 9 there is neither. */
+#define CATENA_RECOVERED_PREFIX "catena-recover:"
 struct catena_recover_options {
     size_t struct_size;
     const char *suffix; /* of the names of the buckets that are written; NULL: "-recovered" */
@@ -76,6 +83,11 @@ struct catena_recover_options {
     /* May be NULL. Returns false to stop with CATENA_CANCELLED. */
     bool (*on_object)(void *context, const struct catena_lost_object *object);
     void *context;
+    /* Both or neither, to recover many keys at a time. The first has task(argument) run on any
+     * thread, and blocks while there are too many; the second waits until all have ended. The tasks
+     * call on_object, one at a time. */
+    void (*start_task)(void *context, void (*task)(void *argument), void *argument);
+    void (*await_tasks)(void *context);
 };
 #define CATENA_RECOVER_OPTIONS_INIT                                                                \
     {                                                                                              \

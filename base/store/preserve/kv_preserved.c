@@ -114,7 +114,9 @@ uint64_t kv_preserved_pinned_bytes(struct kv_store *store)
     (void)kv_preserved_list(directory, &numbers, &count);
     for (size_t i = 0; i < count; i++) {
         (void)kv_preserved_path(directory, (uint32_t)numbers[i], "", path);
-        walk(path, FTS_LOGICAL, count_file, &pinned);
+        struct stat status;
+        if (lstat(path, &status) != 0 || !S_ISLNK(status.st_mode))
+            walk(path, FTS_LOGICAL, count_file, &pinned);
     }
     mem_free(numbers);
     map_release(&pinned.links);

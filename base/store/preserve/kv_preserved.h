@@ -8,6 +8,9 @@
  * If the value log is on another disk, the links to its segments are in its own directory, under
  * "preserved", and a relative symbolic link leads there. So they move with the value log.
  *
+ * N may be an operator's symbolic link to a copy of the folder on another disk (D248). That pins
+ * nothing, and a removal takes only the link.
+ *
  * A linked file never changes, because nothing truncates or reuses a file that has another name.
  * What only a folder keeps on the disk is *pinned*: collecting or compacting it would free nothing.
  *

@@ -242,6 +242,8 @@ static void answer_object(struct cn_core *core, struct reader *reader, uint64_t 
         .multi = row->multi,
         .protection = row->protection,
         .retain_ms = row->retain_ms,
+        .mtime_ms = row->mtime_ms,
+        .version = row->version,
     };
 }
 

@@ -226,7 +226,9 @@ static void refuse_unreadable(struct cn_core *core, const struct cn_event *event
     text_append(&text, "some records of the copy cannot be read, and they may be locked versions; "
                        "run catena admin recover, stop the node, ");
     if (aside->folder != 0)
-        text_append(&text, "move its folder preserved/%u elsewhere, start it and discard again",
+        text_append(&text,
+                    "move its folder preserved/%u elsewhere as in \"A copy is corrupt\" in the "
+                    "troubleshooting guide, start it and discard again",
                     aside->folder);
     else
         text_append(&text, "start it empty, and keep its old directory");

@@ -1,30 +1,53 @@
 /* Recovers or discards a set-aside copy (R62). Both walk over its objects, the versions of a key
  * oldest first, and look for each in its own bucket and in the one that it is recovered to. */
+#include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/features.h"
 #include "base/hash.h"
+#include "base/system/clock.h"
 #include "client/io/protection.h"
 #include "client/io/rescue/rescue_bucket.h"
 #include "client/io/status.h"
 #include "wire/version_id.h"
+
+enum { TASK_OBJECTS = 16 };
 
 struct walk {
     struct catena_client *client;
     const struct catena_copy *copy;
     struct catena_recover_options options;
     struct rescue_link link;
-    uint64_t time_ms;   /* of the cluster (R55); 0: no bucket has object lock */
-    uint64_t bucket_id; /* of the objects that are being walked */
+    bool can_import;
+    bool if_recovered;        /* a discard without force: the listed state may be outdated */
+    bool checks_buckets;      /* the dry run of a recovery */
+    _Atomic uint64_t time_ms; /* of the cluster (R55); 0: no bucket has object lock */
+    _Atomic enum catena_status status; /* of the first task that has failed */
+
+    /* These change only while no task runs, and so does bucket.name. */
+    uint64_t bucket_id;                       /* of the objects that are being walked */
     char original[BOUND_BUCKET_NAME_MAX + 1]; /* its name; "": it was deleted */
     bool may_be_coded;                        /* that bucket has had a coding policy */
+
+    pthread_mutex_t mutex; /* guards what follows, and changes of time_ms and status */
+    struct failure failure;
     struct rescue_bucket bucket;
     struct catena_recovery result;
     uint64_t locked_safe;    /* versions with a protection that has ended, or holds elsewhere */
     uint64_t locked_missing; /* the others */
-    bool if_recovered;       /* a discard without force: the listed state may be outdated */
-    bool checks_buckets;     /* the dry run of a recovery */
     char refused[BOUND_BUCKET_NAME_MAX + 1]; /* the first bucket that it has found in other use */
+};
+
+/* The versions of one key, which have to be written in their order. */
+struct task {
+    struct walk *walk;
+    struct wire_message replies[TASK_OBJECTS];
+    size_t count;
+    struct rescue_key key;
+    /* What the key has in its own bucket, compared with the object that is being recovered. */
+    struct catena_version seen;
+    bool has_newer;
 };
 
 /* ---- protection ---- */
@@ -167,6 +190,26 @@ static enum catena_status is_wanted(const struct walk *walk, const struct wire_l
     return status;
 }
 
+/* Versions grow across a restart, so no clock decides this (D249). A lost change of an old version
+ * does not make that version the newest, hence the two comparisons. */
+static enum catena_status look_for_newer(struct task *task, const struct wire_lost_object *object)
+{
+    const struct walk *walk = task->walk;
+    struct catena_versions now = {0};
+    enum catena_status status = CATENA_NO_BUCKET;
+    if (walk->original[0] != '\0')
+        status = catena_key_versions(walk->client, walk->original, object->key.data,
+                                     object->key.length, 1, false, &now);
+    struct origin changed = origin_is_none(object->version) ? object->made : object->version;
+    task->seen = now.count > 0 ? now.items->version : (struct catena_version){0};
+    task->has_newer =
+        now.count > 0 && (task->seen.epoch >= walk->copy->restart_epoch ||
+                          origin_compare(origin_of(now.items->place), object->made) > 0 ||
+                          origin_compare(origin_of(task->seen), changed) > 0);
+    catena_versions_release(&now);
+    return status == CATENA_NO_BUCKET ? CATENA_OK : status;
+}
+
 /* ---- recovering one object ---- */
 
 static enum catena_status protect(struct walk *walk, const struct wire_lost_object *object,
@@ -190,26 +233,34 @@ static enum catena_status protect(struct walk *walk, const struct wire_lost_obje
     return status;
 }
 
-/* `id`: of the version that has its value already, and the protection `has`; {0, 0}: none. */
-static enum catena_status write_object(struct walk *walk, const struct rescue_value *value,
-                                       struct catena_version id, struct catena_protection has)
+static enum catena_status write_object(struct task *task, const struct rescue_value *value)
 {
     const struct wire_lost_object *object = value->object;
-    bool has_lock = is_locked(in_force(walk, object));
-    enum catena_status status = rescue_bucket_prepare(walk->client, &walk->bucket, has_lock);
-    if (status == CATENA_OK && has_lock)
-        status = read_time(walk); /* the head refuses a date that has passed */
-    if (status != CATENA_OK)
-        return status;
-    if (!origin_is_none(origin_of(id)))
-        return protect(walk, object, id, has);
-    if ((object->version_kind & WIRE_VERSION_MARKER) != 0) {
-        status = catena_delete(walk->client, walk->bucket.name, object->key.data,
-                               object->key.length, NULL, NULL);
-        return status == CATENA_NO_KEY ? CATENA_OK : status;
-    }
-    struct catena_protection protection = in_force(walk, object);
-    return rescue_value_write(value, is_locked(protection) ? &protection : NULL);
+    char lost[CATENA_VERSION_TEXT_SIZE];
+    char seen[CATENA_VERSION_TEXT_SIZE];
+    char source_id[sizeof CATENA_RECOVERED_PREFIX + sizeof lost + sizeof seen];
+    const struct catena_import import = {
+        .struct_size = sizeof import,
+        .mtime_ms = object->mtime_ms != 0 ? object->mtime_ms : clock_wall_ms(),
+        .source_id =
+            text_format(source_id, sizeof source_id, CATENA_RECOVERED_PREFIX "%s:%s",
+                        catena_version_format(version_of(object->made), lost),
+                        task->has_newer ? "newer" : catena_version_format(task->seen, seen)),
+        .after = task->key.newest};
+    struct catena_protection protection = in_force(task->walk, object);
+    struct catena_op_options options = CATENA_OP_OPTIONS_INIT;
+    struct catena_info info = {0};
+    bool is_marker = (object->version_kind & WIRE_VERSION_MARKER) != 0;
+    options.imported = task->walk->can_import ? &import : NULL;
+    options.protection = is_locked(protection) ? &protection : NULL;
+    enum catena_status status =
+        is_marker ? catena_delete(task->walk->client, value->bucket, object->key.data,
+                                  object->key.length, &options, &info)
+                  : rescue_value_write(value, options, &info);
+    if (status == CATENA_OK)
+        task->key.newest = info.version;
+    catena_info_release(&info);
+    return is_marker && status == CATENA_NO_KEY ? CATENA_OK : status;
 }
 
 /* A dry run lists all objects, and reports the refusal at its end. */
@@ -224,16 +275,29 @@ static enum catena_status check_bucket(struct walk *walk)
     return status == CATENA_BUCKET_EXISTS ? CATENA_OK : status;
 }
 
-static enum catena_status recover(struct walk *walk, const struct rescue_value *value,
+static enum catena_status prepare_bucket(struct walk *walk, bool has_lock)
+{
+    (void)pthread_mutex_lock(&walk->mutex);
+    enum catena_status status = walk->options.is_dry_run
+                                    ? check_bucket(walk)
+                                    : rescue_bucket_prepare(walk->client, &walk->bucket, has_lock);
+    if (status == CATENA_OK && has_lock && !walk->options.is_dry_run)
+        status = read_time(walk); /* the head refuses a date that has passed */
+    (void)pthread_mutex_unlock(&walk->mutex);
+    return status;
+}
+
+static enum catena_status recover(struct task *task, const struct rescue_value *value,
                                   bool *ret_lost)
 {
+    struct walk *walk = task->walk;
     const struct wire_lost_object *object = value->object;
     struct catena_protection has = {0};
     struct catena_version id;
     enum catena_status status = is_wanted(walk, object, ret_lost);
     if (status != CATENA_OK || !*ret_lost)
         return status;
-    status = rescue_bucket_find(&walk->bucket, value, &id);
+    status = rescue_bucket_find(&task->key, value, &id);
     bool is_there = !origin_is_none(origin_of(id));
     if (status == CATENA_OK && is_there && is_locked(in_force(walk, object))) {
         struct catena_info info;
@@ -244,7 +308,12 @@ static enum catena_status recover(struct walk *walk, const struct rescue_value *
     *ret_lost = !is_there || !covers(has, in_force(walk, object));
     if (status != CATENA_OK || !*ret_lost)
         return status;
-    return walk->options.is_dry_run ? check_bucket(walk) : write_object(walk, value, id, has);
+    status = look_for_newer(task, object);
+    if (status == CATENA_OK)
+        status = prepare_bucket(walk, is_locked(in_force(walk, object)));
+    if (status != CATENA_OK || walk->options.is_dry_run)
+        return status;
+    return is_there ? protect(walk, object, id, has) : write_object(task, value);
 }
 
 static uint64_t fingerprint_of(const struct wire_lost_object *object)
@@ -255,24 +324,13 @@ static uint64_t fingerprint_of(const struct wire_lost_object *object)
     return hash_bytes(object->meta, hash_bytes(object->key, hash));
 }
 
-/* A corrupt object is counted and passed: another copy may have it. Other errors end the walk. */
-static enum catena_status take_object(struct walk *walk, const struct wire_message *reply)
+/* With the mutex. A corrupt object is counted and passed: another copy may have it. Other errors
+ * end the walk. */
+static enum catena_status count_object(const struct task *task,
+                                       const struct wire_lost_object *object,
+                                       enum catena_status status, bool is_lost)
 {
-    const struct wire_lost_object *object = &reply->u.rescued.object;
-    if (object->bucket != walk->bucket_id) {
-        walk->bucket_id = object->bucket;
-        memset(walk->original, 0, sizeof walk->original);
-        if (object->bucket_name.length > 0)
-            memcpy(walk->original, object->bucket_name.data, object->bucket_name.length);
-        walk->may_be_coded = may_be_coded(walk);
-        rescue_bucket_choose(&walk->bucket, object, walk->options.suffix);
-    }
-    struct rescue_value value = {.link = &walk->link,
-                                 .object = object,
-                                 .payload = buf_slice(reply->payload),
-                                 .bucket = walk->bucket.name};
-    bool is_lost = false;
-    enum catena_status status = recover(walk, &value, &is_lost);
+    struct walk *walk = task->walk;
     if (status != CATENA_OK && status != CATENA_CORRUPT)
         return status;
     bool has_failed = status != CATENA_OK;
@@ -297,6 +355,8 @@ static enum catena_status take_object(struct walk *walk, const struct wire_messa
         .is_locked = has_lock,
         .error = has_failed ? catena_error_text() : NULL,
         .fingerprint = fingerprint_of(object),
+        .mtime_ms = object->mtime_ms,
+        .has_newer = task->has_newer,
     };
     if (walk->options.on_object != NULL && !walk->options.on_object(walk->options.context, &told))
         return fail_text(CATENA_CANCELLED, "the recovery was stopped; run it again to continue");
@@ -305,28 +365,94 @@ static enum catena_status take_object(struct walk *walk, const struct wire_messa
 
 /* ---- the walk ---- */
 
+/* Empties the task. */
+static void take_objects(struct task *task)
+{
+    struct walk *walk = task->walk;
+    for (size_t i = 0; i < task->count && walk->status == CATENA_OK; i++) {
+        const struct rescue_value value = {.link = &walk->link,
+                                           .object = &task->replies[i].u.rescued.object,
+                                           .payload = buf_slice(task->replies[i].payload),
+                                           .bucket = walk->bucket.name};
+        bool is_lost = false;
+        enum catena_status status = recover(task, &value, &is_lost);
+        (void)pthread_mutex_lock(&walk->mutex);
+        status = count_object(task, value.object, status, is_lost);
+        if (status != CATENA_OK && walk->status == CATENA_OK) {
+            failure_save(&walk->failure);
+            walk->status = status;
+        }
+        (void)pthread_mutex_unlock(&walk->mutex);
+    }
+    while (task->count > 0)
+        wire_message_release(&task->replies[--task->count]);
+}
+
+static void run_task(void *argument)
+{
+    struct task *task = argument;
+    take_objects(task);
+    mem_free(task->key.versions);
+    mem_free(task);
+}
+
+/* Takes the task, which may be NULL. */
+static void start_task(const struct walk *walk, struct task *task, bool awaits_all)
+{
+    const struct catena_recover_options *options = &walk->options;
+    if (task != NULL && options->start_task != NULL)
+        options->start_task(options->context, run_task, task);
+    else if (task != NULL)
+        run_task(task);
+    if (awaits_all && options->await_tasks != NULL)
+        options->await_tasks(options->context);
+}
+
+static void enter_bucket(struct walk *walk, const struct wire_lost_object *object)
+{
+    walk->bucket_id = object->bucket;
+    memset(walk->original, 0, sizeof walk->original);
+    if (object->bucket_name.length > 0)
+        memcpy(walk->original, object->bucket_name.data, object->bucket_name.length);
+    walk->may_be_coded = may_be_coded(walk);
+    rescue_bucket_choose(&walk->bucket, object, walk->options.suffix);
+}
+
 static enum catena_status walk_objects(struct walk *walk)
 {
     struct wire_rescue ask = {.step = WIRE_RESCUE_NEXT};
     uint8_t key[BOUND_KEY_BYTES];
-    for (;;) {
-        struct wire_message reply;
-        enum catena_status status = rescue_link_ask(&walk->link, ask, &reply);
-        if (status != CATENA_OK)
-            return status;
+    struct wire_message reply;
+    struct task *task = NULL;
+    struct failure failure;
+    enum catena_status status = CATENA_OK;
+    while (walk->status == CATENA_OK &&
+           (status = rescue_link_ask(&walk->link, ask, &reply)) == CATENA_OK) {
         const struct wire_lost_object *object = &reply.u.rescued.object;
-        bool is_end = object->bucket == 0 || object->key.length == 0;
-        if (!is_end) {
-            status = take_object(walk, &reply);
-            memcpy(key, object->key.data, object->key.length);
-            ask.bucket = object->bucket;
-            ask.key = slice_of(key, object->key.length);
-            ask.made = object->made;
+        if (object->bucket == 0 || object->key.length == 0) {
+            wire_message_release(&reply);
+            break;
         }
-        wire_message_release(&reply);
-        if (is_end || status != CATENA_OK)
-            return status;
+        if (task == NULL || object->bucket != ask.bucket || !slice_equal(object->key, ask.key)) {
+            start_task(walk, task, object->bucket != walk->bucket_id);
+            task = mem_calloc(1, sizeof *task);
+            task->walk = walk;
+        }
+        if (object->bucket != walk->bucket_id)
+            enter_bucket(walk, object);
+        memcpy(key, object->key.data, object->key.length);
+        ask.bucket = object->bucket;
+        ask.key = slice_of(key, object->key.length);
+        ask.made = object->made;
+        task->replies[task->count++] = reply;
+        if (task->count == TASK_OBJECTS)
+            take_objects(task);
     }
+    failure_save(&failure);
+    start_task(walk, task, true);
+    if (walk->status != CATENA_OK)
+        return fail_as(walk->status, &walk->failure);
+    return status == CATENA_OK ? status : fail_as(status, &failure);
 }
 
 static enum catena_status dial(struct walk *walk)
@@ -336,6 +462,7 @@ static enum catena_status dial(struct walk *walk)
     if (status != CATENA_OK)
         return status;
     walk->time_ms = cluster->time_ms;
+    walk->can_import = cluster->features >= FEATURES_IMPORT;
     size_t i = 0;
     while (i < cluster->node_count && cluster->nodes[i].node != walk->copy->node)
         i++;
@@ -378,7 +505,6 @@ static enum catena_status walk_end(struct walk *walk, enum catena_status status,
         (status = rescue_link_ask(&walk->link, ask, &reply)) == CATENA_OK)
         wire_message_release(&reply);
     rescue_link_close(&walk->link);
-    rescue_bucket_release(&walk->bucket);
     return status == CATENA_OK ? succeed() : status;
 }
 
@@ -387,14 +513,18 @@ enum catena_status catena_admin_recover(struct catena_client *client,
                                         const struct catena_recover_options *options,
                                         struct catena_recovery *ret_recovery)
 {
-    struct walk walk = {.client = client, .copy = copy};
+    struct walk walk = {.client = client, .copy = copy, .mutex = PTHREAD_MUTEX_INITIALIZER};
     if (ret_recovery == NULL)
         return fail_text(CATENA_INVALID, "ret_recovery must not be NULL");
     *ret_recovery = walk.result;
-    if (options != NULL && options->struct_size < sizeof *options)
+    if (options != NULL &&
+        options->struct_size < offsetof(struct catena_recover_options, start_task))
         return fail_text(CATENA_INVALID, "begin the options with CATENA_RECOVER_OPTIONS_INIT");
     if (options != NULL)
-        walk.options = *options;
+        memcpy(&walk.options, options,
+               options->struct_size < sizeof *options ? options->struct_size : sizeof *options);
+    if ((walk.options.start_task == NULL) != (walk.options.await_tasks == NULL))
+        return fail_text(CATENA_INVALID, "set both start_task and await_tasks, or neither");
     walk.checks_buckets = walk.options.is_dry_run;
     enum catena_status status = walk_begin(&walk);
     if (status == CATENA_OK)
@@ -422,6 +552,7 @@ enum catena_status catena_admin_discard(struct catena_client *client,
     struct walk walk = {.client = client,
                         .copy = copy,
                         .options = {.suffix = suffix, .is_dry_run = true},
+                        .mutex = PTHREAD_MUTEX_INITIALIZER,
                         .if_recovered = !is_forced};
     enum catena_status status = walk_begin(&walk);
     if (status == CATENA_OK && copy->locked > 0)
@@ -431,7 +562,7 @@ enum catena_status catena_admin_discard(struct catena_client *client,
                            "%llu of its versions are under retention or legal hold and were not "
                            "recovered; run catena admin recover first, and give discard the same "
                            "--suffix. If it cannot read them, "
-                           "see \"Recover set-aside copies\" in the troubleshooting guide",
+                           "see \"A copy is corrupt\" in the troubleshooting guide",
                            (unsigned long long)walk.locked_missing);
     if (status == CATENA_OK && !is_forced && copy->state != CATENA_COPY_RECOVERED)
         status = fail_text(

@@ -19,26 +19,27 @@ struct rescue_bucket {
     char name[BOUND_BUCKET_NAME_MAX + 1];
     bool is_prepared; /* or, in a dry run, checked */
     bool has_object_lock;
-    uint8_t key[BOUND_KEY_BYTES];
-    size_t key_length;               /* 0: no versions are loaded */
-    struct rescue_version *versions; /* of that key, newest first */
+};
+
+/* Begin with all fields zero, and free `versions` at the end. */
+struct rescue_key {
+    bool is_loaded;
+    struct rescue_version *versions; /* newest first */
     size_t count;
+    struct catena_version newest; /* the place of the newest one, also if this walk wrote it */
 };
 
 enum { RESCUE_SUFFIX_MAX = 32 };
 
-/* Forgets the former bucket, if any. Begin with all fields zero. */
 void rescue_bucket_choose(struct rescue_bucket *bucket, const struct wire_lost_object *object,
                           const char *suffix);
-void rescue_bucket_release(struct rescue_bucket *bucket);
 /* For a dry run. CATENA_BUCKET_EXISTS: rescue_bucket_prepare() would refuse that bucket. */
 enum catena_status rescue_bucket_check(struct catena_client *client, const char *name);
 /* Creates it if need be, with versioning. CATENA_BUCKET_EXISTS: it is in other use. */
 enum catena_status rescue_bucket_prepare(struct catena_client *client, struct rescue_bucket *bucket,
                                          bool needs_object_lock);
 /* The oldest version that equals the object and was not found before; {0, 0}: there is none. */
-enum catena_status rescue_bucket_find(struct rescue_bucket *bucket,
-                                      const struct rescue_value *value,
+enum catena_status rescue_bucket_find(struct rescue_key *key, const struct rescue_value *value,
                                       struct catena_version *ret_id);
 
 #endif

@@ -19,7 +19,7 @@ enum catena_status rescue_link_open(struct catena_client *client, struct rescue_
         .tls = client->tls,
     };
     options.hello.incarnation = random_u64();
-    *ret_link = (struct rescue_link){.client = client};
+    *ret_link = (struct rescue_link){.client = client, .asking = PTHREAD_MUTEX_INITIALIZER};
     if (client_is_inherited(client))
         return check_not_inherited(client);
     if (!thread_room_is_there(0, NULL) || (ret_link->transport = transport_new(&options)) == NULL)
@@ -83,8 +83,8 @@ static enum catena_status refused(const struct rescue_link *link,
     return status;
 }
 
-enum catena_status rescue_link_ask(struct rescue_link *link, struct wire_rescue request,
-                                   struct wire_message *ret_reply)
+static enum catena_status ask(struct rescue_link *link, struct wire_rescue request,
+                              struct wire_message *ret_reply)
 {
     struct transport_event event;
     request.request = ++link->requests;
@@ -114,4 +114,13 @@ enum catena_status rescue_link_ask(struct rescue_link *link, struct wire_rescue 
             return status;
     }
     return fail_text(CATENA_TIMEOUT, "node %u does not answer", link->node);
+}
+
+enum catena_status rescue_link_ask(struct rescue_link *link, struct wire_rescue request,
+                                   struct wire_message *ret_reply)
+{
+    (void)pthread_mutex_lock(&link->asking);
+    enum catena_status status = ask(link, request, ret_reply);
+    (void)pthread_mutex_unlock(&link->asking);
+    return status;
 }

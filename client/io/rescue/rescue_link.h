@@ -1,13 +1,16 @@
 /* A blocking connection to one node, for RESCUE requests (R62). It bypasses the core, which reaches
- * nodes only as members of chains. One thread uses it. */
+ * nodes only as members of chains. Several threads may ask: they take turns. */
 #ifndef CATENA_CLIENT_IO_RESCUE_LINK_H
 #define CATENA_CLIENT_IO_RESCUE_LINK_H
+
+#include <pthread.h>
 
 #include "client/io/client.h"
 
 struct rescue_link {
     struct catena_client *client;
     struct transport *transport;
+    pthread_mutex_t asking; /* held from a request to its answer */
     uint32_t node;
     uint64_t conn; /* 0: not connected */
     uint64_t dials;

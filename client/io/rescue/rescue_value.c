@@ -173,17 +173,16 @@ static enum catena_status read_value(void *context, struct catena_part *part,
 }
 
 enum catena_status rescue_value_write(const struct rescue_value *value,
-                                      const struct catena_protection *protection)
+                                      struct catena_op_options options,
+                                      struct catena_info *ret_info)
 {
     const struct wire_lost_object *object = value->object;
     const struct catena_key target = {value->bucket, object->key.data, object->key.length};
-    struct catena_op_options options = CATENA_OP_OPTIONS_INIT;
     struct catena_stage_source source = CATENA_STAGE_SOURCE_INIT;
     struct catena_put_stream *stream = NULL;
     struct reader reader;
     options.meta = object->meta.data;
     options.meta_length = object->meta.length;
-    options.protection = protection;
     source.read = read_value;
     source.context = &reader;
     source.part_count = is_appended(object) ? 0 : object->part_count;
@@ -192,7 +191,7 @@ enum catena_status rescue_value_write(const struct rescue_value *value,
     if (status == CATENA_OK)
         status = catena_stage(value->link->client, &source, &target, &options, &stream);
     reader_release(&reader);
-    return status == CATENA_OK ? catena_put_stream_commit(stream, NULL) : status;
+    return status == CATENA_OK ? catena_put_stream_commit(stream, ret_info) : status;
 }
 
 /* The checksum of an assembled object is that of its manifest, which names other uploads. */

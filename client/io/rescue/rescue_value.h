@@ -14,9 +14,10 @@ struct rescue_value {
 };
 
 /* As a new version, with its metadata and in the same parts. An object that was appended to becomes
- * an ordinary one. `protection` may be NULL. */
+ * an ordinary one. Release *ret_info in any case. */
 enum catena_status rescue_value_write(const struct rescue_value *value,
-                                      const struct catena_protection *protection);
+                                      struct catena_op_options options,
+                                      struct catena_info *ret_info);
 /* Whether the version of the bucket with that id, checksum and number of parts has the same bytes.
  * The caller has compared the sizes. */
 enum catena_status rescue_value_equals(const struct rescue_value *value, struct catena_version id,

@@ -5,8 +5,9 @@
 #include "config_master/core/leader/context.h"
 #include "config_master/core/leader/live.h"
 #include "config_master/core/leader/replan.h"
+#include "config_master/core/leader/space.h"
 
-enum { NAMED_MAX = 4 };
+enum { NAMED_MAX = 4, TEXT_BYTES_MAX = 800 }; /* a status reply has room for 1,024 bytes */
 
 struct stale_copy {
     uint64_t incarnation;    /* that reported it */
@@ -155,43 +156,57 @@ bool cm_rescue_is_unsplit(const struct cm_core *core, uint32_t node, uint32_t ch
     return copy != NULL && copy->is_unsplit;
 }
 
-static bool is_undecided(const struct wire_set_aside *aside)
+static bool is_undecided(const struct cm_live *live)
 {
-    return aside->undecided > 0;
+    return live->set_aside.undecided > 0;
 }
 
-static bool is_waiting(const struct wire_set_aside *aside)
+static bool is_waiting(const struct cm_live *live)
 {
-    return aside->waiting > 0 && aside->flags == 0;
+    return live->set_aside.waiting > 0 && live->set_aside.flags == 0;
 }
 
-static bool lacks_space(const struct wire_set_aside *aside)
+static bool lacks_space(const struct cm_live *live)
 {
-    return (aside->flags & WIRE_COPY_NO_SPACE) != 0;
+    return (live->set_aside.flags & WIRE_COPY_NO_SPACE) != 0;
 }
 
-static bool is_unreadable(const struct wire_set_aside *aside)
+static bool is_unreadable(const struct cm_live *live)
 {
-    return (aside->flags & WIRE_COPY_UNREADABLE) != 0;
+    return (live->set_aside.flags & WIRE_COPY_UNREADABLE) != 0;
 }
 
-static bool awaits_child(const struct wire_set_aside *aside)
+static bool awaits_child(const struct cm_live *live)
 {
-    return (aside->flags & WIRE_COPY_AWAITS_CHILD) != 0;
+    return (live->set_aside.flags & WIRE_COPY_AWAITS_CHILD) != 0;
 }
 
-static bool pins_space(const struct wire_set_aside *aside)
+static bool pins_space(const struct cm_live *live)
 {
-    return aside->pinned_bytes >= 1 << 20;
+    return live->set_aside.pinned_bytes >= 1 << 20;
+}
+
+bool cm_rescue_keeps_space(const struct cm_live *live)
+{
+    return live->set_aside.pinned_bytes > 0;
+}
+
+/* However little the copies take so far: every overwrite adds to it, and no deletion helps. */
+static bool fills_disk(const struct cm_live *live)
+{
+    return live->was_alive && cm_rescue_keeps_space(live) &&
+           (live->is_full || cm_space_used_percent(live) >= CM_SPACE_WARN_PERCENT);
 }
 
 static void print_nodes(const struct cm_core *core, struct text *text,
-                        bool (*applies)(const struct wire_set_aside *aside), const char *what)
+                        bool (*applies)(const struct cm_live *live), const char *what)
 {
     uint32_t count = 0;
+    if (text->length + strlen(what) > TEXT_BYTES_MAX)
+        return;
     for (uint32_t i = 0; i < core->state->node_count; i++) {
         const struct cm_live *live = map_get(&core->lives, core->state->nodes[i]->id);
-        if (live != NULL && applies(&live->set_aside) && ++count <= NAMED_MAX)
+        if (live != NULL && applies(live) && ++count <= NAMED_MAX)
             text_append(text, "%s%u", count == 1 ? "node " : ", ", live->node);
     }
     if (count > NAMED_MAX)
@@ -207,6 +222,10 @@ void cm_rescue_print(const struct cm_core *core, struct text *text)
     print_nodes(
         core, text, is_undecided,
         "objects that a restore or chain restart lost are set aside; run catena admin recover");
+    print_nodes(core, text, fills_disk,
+                "the disk is filling up, and set-aside copies keep the space of deleted objects; "
+                "recover and discard them now, or move or salvage them to another disk (\"No space "
+                "to recover\" in the troubleshooting guide)");
     print_nodes(core, text, is_waiting,
                 "copies that are newer than a restore or chain restart are being set aside; see "
                 "catena admin "
@@ -229,9 +248,10 @@ void cm_rescue_print_notice(const struct cm_core *core, struct text *text)
     size_t cursor = 0;
     for (const struct cm_live *live; (live = map_next(&core->lives, &cursor, NULL)) != NULL;)
         bytes += live->set_aside.pinned_bytes;
-    char what[128];
+    char what[160];
     text_format(what, sizeof what,
-                "set-aside copies take %llu MiB in all, until catena admin discard deletes them",
+                "set-aside copies take %llu MiB in all, and grow with every overwrite or deletion "
+                "until catena admin discard deletes them",
                 (unsigned long long)(bytes >> 20));
     print_nodes(core, text, pins_space, what);
 }

@@ -31,5 +31,7 @@ bool cm_rescue_is_unsplit(const struct cm_core *core, uint32_t node, uint32_t ch
 void cm_rescue_print(const struct cm_core *core, struct text *text);
 /* The space that preserved copies keep from being freed. */
 void cm_rescue_print_notice(const struct cm_core *core, struct text *text);
+/* The node has a preserved copy, so deleting objects may free nothing on its disk. */
+bool cm_rescue_keeps_space(const struct cm_live *live);
 
 #endif

@@ -10,6 +10,7 @@
 #include "config_master/core/leader/live.h"
 #include "config_master/core/leader/marks.h"
 #include "config_master/core/leader/node_start.h"
+#include "config_master/core/leader/rescue.h"
 #include "config_master/core/retired/donors.h"
 #include "config_master/core/snapshots/scheduler.h"
 #include "config_master/core/state/group_table.h"
@@ -129,8 +130,8 @@ static void print_node(const struct cm_core *core, const struct cm_live *live, s
     if (live->is_full)
         text_append(text,
                     "node %u has reached the reserve of its disk and refuses puts: free space "
-                    "there, or delete objects. ",
-                    live->node);
+                    "there%s. ",
+                    live->node, cm_rescue_keeps_space(live) ? "" : ", or delete objects");
     cm_disk_print(core, live, text);
 }
 

@@ -5,6 +5,7 @@
 #include "config_master/core/leader/context.h"
 #include "config_master/core/leader/effects.h"
 #include "config_master/core/leader/moves.h"
+#include "config_master/core/leader/rescue.h"
 #include "config_master/core/leader/space.h"
 #include "config_master/core/leader/topology.h"
 #include "config_master/core/status/notices.h"
@@ -160,8 +161,10 @@ static void warn_of_full_disks(const struct cm_core *core, struct wire_message *
     char text[160];
     text_format(text, sizeof text,
                 "%u node(s) are running out of space; node %u is %u %% full. Puts fail at 100 %%: "
-                "add disks or delete objects.",
-                reply->layout.nodes_nearly_full, fullest->node, fullest->used_percent);
+                "add disks%s.",
+                reply->layout.nodes_nearly_full, fullest->node, fullest->used_percent,
+                cm_rescue_keeps_space(map_get(&core->lives, fullest->node)) ? ""
+                                                                            : " or delete objects");
     cm_notice_add(message, text);
 }
 

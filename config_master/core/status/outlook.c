@@ -275,9 +275,7 @@ static void explain_dead(const struct cm_core *core, const struct plan_row *row,
                          struct wire_message *message, struct wire_trouble *trouble)
 {
     struct starters found = {0};
-    char rescue[64] = "catena admin chain-restart-from CHAIN NODE";
-    if (core->state->chain_count == 1)
-        text_format(rescue, sizeof rescue, "catena admin chain-restart-from 0 NODE");
+    const char *rescue = "catena admin chain-restart-from all best";
     text_init(&found.down);
     find_starters(core, row, &found);
     trouble->why = slice_of_text("none of its replicas is alive");

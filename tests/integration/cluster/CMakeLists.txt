@@ -42,6 +42,8 @@ integration_program(rescue_parts rescue_parts.c LIBS catena_static)
 integration_script(rescue rescue.sh 300 ${bin} ${helpers}/rescue_parts)
 integration_script(rescue_restored rescue.sh 300 long ${bin} ${helpers}/rescue_parts restored)
 integration_script(rescue_twice rescue_twice.sh 300 ${bin})
+integration_script(worst_day worst_day.sh 300 ${bin})
+integration_script(preserved_space preserved_space.sh 300 ${bin})
 
 if(NOT CATENA_SANITIZE) # a sanitizer's runtime must be the first library that is loaded
   add_library(few_threads MODULE few_threads.c)

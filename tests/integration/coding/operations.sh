@@ -311,11 +311,11 @@ case_rescue_dry_run() {
     eventually "four copies are set aside" sh -c "'$catena' admin set-aside --json |
         jq -e '[.copies[] | select(.state == \"set-aside\")] | length == 4'"
     must admin recover --timeout 2 --json --dry-run
-    jq 'del(.result)' "$work/stdout" >"$work/planned"
+    jq 'del(.result) | .objects |= sort' "$work/stdout" >"$work/planned"
     must admin recover --timeout 2 --json
     jq -e '[.objects[].key] | sort == ["deleted-1", "kept-1", "missed-1"]' "$work/stdout" ||
         complain "recovered: $(cat "$work/stdout")"
-    jq 'del(.result)' "$work/stdout" | diff "$work/planned" - || complain "the dry run differs"
+    jq 'del(.result) | .objects |= sort' "$work/stdout" | diff "$work/planned" - || complain "the dry run differs"
 }
 
 run_case "$2"

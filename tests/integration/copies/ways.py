@@ -198,6 +198,7 @@ class Recover(Way):
         site.processes["node-1"].kill()
         site.processes["node-1"].wait()
         site.start_node(2)
+        until("both chains are down", lambda: site.catena("admin", "chain-restart-from", "all", "--dry-run").stdout.count(" stale") == 2)
         until("the chains are restarted", lambda: site.catena("admin", "chain-restart-from", "all", 2, "--yes").returncode == 0)
         site.start_node(1)
         until("both copies are set aside", lambda: len(re.findall(r'"state": ?"set-aside"', site.must("admin", "set-aside", "--json"))) == 2)

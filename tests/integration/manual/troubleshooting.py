@@ -110,7 +110,8 @@ def lost_records():
 
 
 def chain_restart():
-    """Host c misses some writes, and then the disks with all other replicas go away. They return after the restart."""
+    """Host c misses some writes, and then the disks with all other replicas go away. They return after the restart,
+    one of them beside a new disk that has taken its place."""
     a, b, c = cluster(DISKS)
     node_at = {node["address"]: node["id"] for node in a.status()["nodes"]}
     drained = node_at["a:7002"], node_at["b:7002"]
@@ -131,25 +132,38 @@ def chain_restart():
 
     until("c has a stale replica of every chain", lambda: len(stale_replicas()) == 6)
     assert "stale" in c.run("list-copies")
-    chosen = stale_replicas()
-    for node in set(chosen.values()):
-        c.run("restart-chains", CHAINS=",".join(str(chain) for chain in chosen if chosen[chain] == node), NODE=node)
+    c.run("restart-chains")
     c.read_back()
     assert c.sh("catena ls -r missed") == ""
 
     def have_returned():
-        members = [{member["node"] for member in chain["members"]} for chain in c.status().get("chains", [])]
-        have_rejoined = all({node_at["a:7003"], node_at["b:7003"]} <= nodes for nodes in members)
-        if not (members and have_rejoined and is_replicated(c)):
-            return False
         copies = ask(c, "admin set-aside").get("copies", [])
-        return copies and all(copy["state"] == "set-aside" for copy in copies)
+        nodes = {copy["node"] for copy in copies}
+        return len(nodes) == 2 and all(copy["state"] == "set-aside" for copy in copies)
 
-    for host in a, b:
-        host.sh("mount -n --move /mnt/away /mnt/disk2")
+    c.sh("echo newer | catena put -q - missed/file-3")
+    b.sh("mount -n --move /mnt/away /mnt/disk2")
+    a.add_disk("/mnt/disk2")
+    a.wait("replicated")
+    a.stop()
+    a.sh("mkdir /mnt/old && mount -n --move /mnt/away /mnt/old")
+    a.run("return-disk")
+    a.wait("replicated")
     until("the returning nodes have set their copies aside", have_returned)
-    c.run("recover")
+    assert "set-aside" in c.run("list-set-aside")
+    a.stop()
+    a.add_disk("/mnt/spare")
+    for folder in a.sh("ls -d /mnt/old/node/preserved/*[0-9]").split():
+        a.run("move-copy", FOLDER=folder)
+    a.run("return-disk")
+    a.wait("replicated")
+    until("the moved copies are listed", have_returned)
+    assert "newer write" in c.run("recover")
+    c.run("discard")
     c.run("copy-back", BUCKET="missed")
+    assert c.sh("catena cat missed/file-3") == "newer\n"
+    c.sh("catena cp catena:missed-recovered/file-3 catena:missed/file-3")
+    c.run("clean-up", BUCKET="missed")
     c.wait_until_healthy()
     c.read_back("missed")
     c.read_back()

@@ -43,7 +43,7 @@ foreach(release ${releases})
   set_tests_properties(released_store_${release} released_cluster_${release} released_salvage_${release}
                        PROPERTIES FIXTURES_REQUIRED released_${release})
 endforeach()
-foreach(release 6e059cb 9b34eda1)
+foreach(release 6e059cb 9b34eda1 52bd16b2)
   set(long long)
   if(release STREQUAL last)
     set(long)

@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # The set-aside copies that a release has written are recovered and discarded, also one that it has moved only in part.
 # It refuses a directory that has a preserved copy, changes nothing in it, and takes it back afterwards (R62).
+# A release that makes preserved copies itself has to serve today's, and to recover from today's nodes.
 #
 #   released_set_aside.sh BIN COMMIT     COMMIT: the release, of tests/releases.txt
 set -uo pipefail
@@ -24,9 +25,35 @@ say "a copy that the release has set aside"
 lose_writes whole 20
 start_old
 until_true 60 "that the copy is set aside" copies_are 'map(.state) == ["set-aside"]'
+has_folders=$(folders)
 stop node-1
 start_node 1
 recover_and_discard whole
+
+if [ -n "$has_folders" ]; then
+    say "a node of the release serves today's copy"
+    lose_writes back 20
+    start_node 1
+    until_true 60 "that the copy is set aside" copies_are 'map(.state) == ["set-aside"]'
+    stop node-1
+    start_old
+    until_true 60 "that node 1 is back in its chain" all_have 2
+    echo newer | "$catena" put -q - back/1 || die "put"
+    recover_and_discard back
+    must "$catena" cp -r --recovered catena:back-recovered/ catena:back/
+    same "a newer write, and a lost one" "$("$catena" cat back/1 back/2 | xargs)" "newer 2"
+
+    say "what the release's command has recovered replaces nothing"
+    lose_writes command 20
+    start_node 1
+    until_true 60 "that node 1 is back in its chain" all_have 2
+    catena=$old/catena recover_and_discard command
+    echo newer | "$catena" put -q - command/1 || die "put"
+    must "$catena" cp -r --recovered catena:command-recovered/ catena:command/
+    same "a newer write, and a lost one" "$("$catena" cat command/1 command/2 | xargs)" "newer 2"
+    all_alive
+    exit
+fi
 
 if [ "$level" -ge 10 ]; then # earlier ones go on
     say "a copy that it has begun to move, until a corrupt chunk stopped it"

@@ -7,12 +7,21 @@
 
 #include "base/buf.h"
 #include "base/generic/owning_map.h"
+#include "base/generic/u64.h"
 #include "tools/catena/admin/copies_view.h"
 #include "tools/catena/admin/lost_fragments.h"
 #include "tools/catena/common/name.h"
+#include "tools/catena/common/pool.h"
 #include "tools/catena/common/versions.h"
+#include "tools/shared/cluster_view.h"
 
-enum { LOOK_MS = 200 };
+enum { LOOK_MS = 200, SPACE_LAG_MS = 5000 };
+/* What a recovery leaves free, for the node's reserve and for clients: 5 % of a disk, or 1 GiB. */
+enum { MARGIN_PARTS = 20, MARGIN_BYTES_MAX = 1 << 30 };
+
+static const char way_out[] =
+    "Deleting objects frees no space that a set-aside copy keeps. Add space, or move or salvage "
+    "the copies to another disk: see \"No space to recover\" in docs/guides/troubleshooting.md";
 
 static const char no_match[] =
     "no set-aside copy matches; `catena admin set-aside` lists all of them";
@@ -135,7 +144,11 @@ static enum cli_exit copy_error(const struct cli *cli, const struct catena_copy 
 
 struct recovery {
     struct cli *cli;
+    struct pool *pool;
     bool is_dry_run;
+    bool is_silent;  /* a dry run that only measures */
+    bool may_repeat; /* corrupt objects are left to the chain's next copy, and looked for again */
+    uint64_t newer_count;
     bool has_unreadable; /* a copy with records that cannot be read was walked */
     struct catena_recovery total;
     struct json json;
@@ -176,7 +189,10 @@ static bool tell_object(void *context, const struct catena_lost_object *object)
     if (object->error == NULL) {
         recovery->total.recovered++;
         recovery->total.bytes += object->size;
+        recovery->newer_count += object->has_newer;
     }
+    if (recovery->is_silent || (object->error != NULL && recovery->may_repeat))
+        return !interrupt_seen();
     if (recovery->cli->is_json) {
         struct json *json = &recovery->json;
         json_object(json, NULL);
@@ -185,17 +201,40 @@ static bool tell_object(void *context, const struct catena_lost_object *object)
         json_number(json, "size", object->size);
         json_bool(json, "delete_marker", object->is_marker);
         json_bool(json, "locked", object->is_locked);
+        json_number(json, "mtime_ms", object->mtime_ms);
+        json_bool(json, "newer_write", object->has_newer);
         json_text(json, "error", object->error);
         json_end(json);
     } else if (object->error != NULL || !recovery->cli->is_quiet) {
+        char time[SHOW_SIZE];
         FILE *out = object->error != NULL ? stderr : stdout;
         (void)fprintf(out, "%s%s/", object->error != NULL ? "catena: " : "", object->bucket);
         name_print(out, object->key, object->key_length);
-        (void)fprintf(out, "%s%s%s%s\n", object->is_marker ? " (delete marker)" : "",
-                      object->is_locked ? " (locked)" : "", object->error != NULL ? ": " : "",
-                      object->error != NULL ? object->error : "");
+        (void)fprintf(out, "%s%s", object->is_marker ? " (delete marker)" : "",
+                      object->is_locked ? " (locked)" : "");
+        if (object->error != NULL)
+            (void)fprintf(out, ": %s\n", object->error);
+        else
+            (void)fprintf(out, "  written %s%s\n",
+                          object->mtime_ms != 0 ? show_time(object->mtime_ms, time)
+                                                : "at an unknown time",
+                          object->has_newer ? "  (the key has a newer write)" : "");
     }
     return !interrupt_seen();
+}
+
+static void start_task(void *context, void (*task)(void *argument), void *argument)
+{
+    struct pool *pool = ((struct recovery *)context)->pool;
+    if (pool_enter(pool, 0))
+        pool_run(pool, 0, task, argument);
+    else
+        task(argument);
+}
+
+static void await_tasks(void *context)
+{
+    pool_drain(((struct recovery *)context)->pool);
 }
 
 /* Some copy of the same history that goes at least as far has been recovered completely. A copy
@@ -222,14 +261,20 @@ static enum cli_exit recover_copy(struct recovery *recovery, const struct catena
     struct catena_recover_options options = CATENA_RECOVER_OPTIONS_INIT;
     struct catena_recovery result;
     if (!is_ready(copy))
-        return not_ready(cli, copy);
+        return recovery->is_silent ? CLI_OK : not_ready(cli, copy);
     options.suffix = cli_value(cli, "suffix");
     options.is_dry_run = recovery->is_dry_run;
     options.is_superseded = copy->state != CATENA_COPY_RECOVERED && is_superseded(copies, copy);
     options.on_object = tell_object;
     options.context = recovery;
+    options.start_task = start_task;
+    options.await_tasks = await_tasks;
     recovery->copy = copy;
     enum catena_status status = catena_admin_recover(cli->client, copy, &options, &result);
+    if (status == CATENA_CORRUPT && recovery->may_repeat)
+        return CLI_CORRUPT;
+    if (recovery->is_silent && (status != CATENA_OK || copy->is_unreadable))
+        return CLI_OK; /* the real run reports it */
     recovery->total.skipped += result.skipped;
     recovery->total.failed += result.failed;
     recovery->has_unreadable = recovery->has_unreadable || copy->is_unreadable;
@@ -260,6 +305,7 @@ static void print_total(struct recovery *recovery, const struct catena_copies *c
         json_number(json, "bytes", total->bytes);
         json_number(json, "skipped", total->skipped);
         json_number(json, "failed", total->failed);
+        json_number(json, "newer_writes", recovery->newer_count);
         copies_json_silent(json, copies);
         json_finish(json);
     } else if (copies->count == 0) {
@@ -271,8 +317,13 @@ static void print_total(struct recovery *recovery, const struct catena_copies *c
     }
     (void)fflush(stdout);
     if (total->recovered > 0 && !recovery->cli->is_json)
-        cli_note(recovery->cli, "if a transaction wrote one of these keys, its writes in other "
-                                "chains may have stayed: check those before you copy the key back");
+        cli_note(
+            recovery->cli,
+            "catena cp -r --recovered copies them back, except to keys with a newer write (%" PRIu64
+            " so far). "
+            "If a transaction wrote one of these keys, its writes in other "
+            "chains may have stayed: check those first",
+            recovery->newer_count);
     copies_note_silent(recovery->cli, copies);
 }
 
@@ -299,32 +350,118 @@ static void sort_for_recovery(struct catena_copies *copies)
 
 /* A copy that was recovered is walked again only if the operands name it: otherwise what was
  * deleted from the new bucket would come back. */
+static bool is_due(const struct cli *cli, const struct catena_copy *copy)
+{
+    return copy->state != CATENA_COPY_DISCARDING &&
+           (copy->state != CATENA_COPY_RECOVERED || cli->operand_count > 2);
+}
+
+/* The second round repeats the copies whose corrupt objects a later copy may have supplied. */
+static enum cli_exit recover_copies(struct recovery *recovery, struct catena_copies *copies)
+{
+    enum cli_exit exit = CLI_OK;
+    bool *is_repeated = mem_calloc(copies->count + 1, sizeof *is_repeated);
+    map_init(&recovery->planned);
+    for (size_t step = 0; step < 2 * copies->count && pool_goes_on(recovery->pool); step++) {
+        size_t i = step % copies->count;
+        struct catena_copy *copy = &copies->items[i];
+        if (step == i ? !is_due(recovery->cli, copy) : !is_repeated[i])
+            continue;
+        recovery->may_repeat = step + 1 < copies->count && copy[1].chain == copy->chain &&
+                               !recovery->is_dry_run && !copy->is_unreadable;
+        enum cli_exit one = recover_copy(recovery, copies, copy);
+        is_repeated[i] = one == CLI_CORRUPT && recovery->may_repeat;
+        if (exit == CLI_OK && !is_repeated[i])
+            exit = one;
+        if (one == CLI_NO_SPACE && !recovery->cli->is_json)
+            cli_note(recovery->cli, "%s", way_out);
+        if (one == CLI_USAGE || (one == CLI_NO_SPACE && is_ready(copy)))
+            break;
+    }
+    map_free_values(&recovery->planned);
+    mem_free(is_repeated);
+    return exit;
+}
+
+/* NULL if objects of that size fit (D248); free it. Their new bucket spreads them over all chains.
+ */
+static char *find_lack(const struct cli *cli, uint64_t bytes)
+{
+    struct catena_cluster *cluster = NULL;
+    char sizes[2][SHOW_SIZE];
+    char *lack = NULL;
+    if (bytes == 0 || catena_cluster_get(cli->client, &cluster) != CATENA_OK)
+        return NULL;
+    for (size_t i = 0; i < cluster->node_count && lack == NULL; i++) {
+        const struct catena_node *node = &cluster->nodes[i];
+        uint64_t margin = u64_min(node->space_total / MARGIN_PARTS, MARGIN_BYTES_MAX);
+        uint64_t room =
+            cluster->placements[i].used_percent < 100 ? u64_excess(node->space_free, margin) : 0;
+        uint64_t share = 0;
+        for (size_t k = 0; k < cluster->chain_count; k++)
+            for (size_t m = 0; m < cluster->chains[k].member_count; m++)
+                if (cluster->chains[k].members[m].node == node->node)
+                    share += (bytes / cluster->chain_count) + 1;
+        if (view_node_is_alive(node) && node->space_total != 0 && share > room)
+            lack = cli_format("node %" PRIu32 " would get about %s, but has room for %s. %s",
+                              node->node, show_bytes(share, sizes[0]), show_bytes(room, sizes[1]),
+                              way_out);
+    }
+    catena_cluster_free(cluster);
+    return lack;
+}
+
+/* The copies' sizes include what the chains still have, and what several copies share. So only a
+ * dry run can show that the objects do not fit. */
+static void require_space(struct cli *cli, struct pool *pool, const struct catena_copies *copies)
+{
+    uint64_t bytes = 0;
+    for (size_t i = 0; i < copies->count; i++)
+        if (is_due(cli, &copies->items[i]))
+            bytes += copies->items[i].is_counted ? copies->items[i].bytes : UINT64_C(1) << 40;
+    char *lack = find_lack(cli, bytes);
+    if (lack == NULL)
+        return;
+    free(lack);
+    struct recovery plan = {.cli = cli, .pool = pool, .is_dry_run = true, .is_silent = true};
+    struct catena_copies own = {.count = copies->count};
+    size_t size = own.count * sizeof *own.items;
+    own.items = memcpy(cli_alloc(size), copies->items, size);
+    (void)recover_copies(&plan, &own);
+    free(own.items);
+    /* The masters hear late of space that was just freed. */
+    for (unsigned ms = 0; (lack = find_lack(cli, plan.total.bytes)) != NULL; ms += LOOK_MS) {
+        if (ms >= SPACE_LAG_MS)
+            cli_fatal(cli, CLI_NO_SPACE, "admin recover: nothing was written: %s", lack);
+        free(lack);
+        (void)poll(NULL, 0, LOOK_MS);
+    }
+}
+
 void admin_recover_run(struct cli *cli)
 {
-    struct recovery recovery = {.cli = cli, .is_dry_run = cli_value(cli, "dry-run") != NULL};
+    struct pool pool;
+    struct recovery recovery = {
+        .cli = cli, .pool = &pool, .is_dry_run = cli_value(cli, "dry-run") != NULL};
     struct catena_copies copies;
     bool has_others = get_ready(cli, &copies);
-    enum cli_exit exit = CLI_OK;
     if (copies.count == 0 && has_others) {
         copies_note_silent(cli, &copies);
         cli_fatal(cli, CLI_NOT_FOUND, "admin recover: %s", no_match);
     }
     sort_for_recovery(&copies);
     interrupt_catch();
-    map_init(&recovery.planned);
+    pool_open(&pool, &(struct pool_setup){
+                         .cli = cli, .threads = POOL_THREADS, .count_max = 2 * POOL_THREADS});
+    if (!recovery.is_dry_run && cli_value(cli, "force") == NULL)
+        require_space(cli, &pool, &copies);
     if (cli->is_json) {
         json_begin(&recovery.json, stdout);
         json_text(&recovery.json, "operation", "recover");
         json_array(&recovery.json, "objects");
     }
-    for (size_t i = 0; i < copies.count && !interrupt_seen() && exit != CLI_USAGE; i++) {
-        struct catena_copy *copy = &copies.items[i];
-        if (copy->state == CATENA_COPY_DISCARDING ||
-            (copy->state == CATENA_COPY_RECOVERED && cli->operand_count < 3))
-            continue;
-        enum cli_exit one = recover_copy(&recovery, &copies, copy);
-        exit = exit == CLI_OK ? one : exit;
-    }
+    enum cli_exit exit = recover_copies(&recovery, &copies);
+    pool_close(&pool);
     if (copies.count == 0 && copies.silent_count > 0)
         exit = cli_error(cli, CLI_UNREACHABLE,
                          "admin recover: node %" PRIu32 " cannot be asked, and may have set-aside "
@@ -336,7 +473,10 @@ void admin_recover_run(struct cli *cli)
         cli_note(cli, "a copy has unreadable records. Restarting the node tries the reads again. "
                       "When all that can be read is recovered, give up the rest: catena admin "
                       "discard CHAIN --yes --force");
-    map_free_values(&recovery.planned);
+    char *lack = recovery.is_dry_run ? find_lack(cli, recovery.total.bytes) : NULL;
+    if (lack != NULL)
+        cli_warn(cli, "%s", lack);
+    free(lack);
     catena_copies_release(&copies);
     cli_check(cli, exit);
 }
@@ -389,8 +529,8 @@ static enum cli_exit predict_discard(struct cli *cli, const struct catena_copy *
     else if (copy->state != CATENA_COPY_RECOVERED && cli_value(cli, "force") == NULL)
         why = "it was not recovered completely; run catena admin recover first, or add --force";
     else if (may_hide_locks)
-        why = "some of its records cannot be read, and they may be locked versions; see \"Recover "
-              "set-aside copies\" in the troubleshooting guide";
+        why = "some of its records cannot be read, and they may be locked versions; see \"A copy "
+              "is corrupt\" in the troubleshooting guide";
     if (why == NULL)
         return CLI_OK;
     return cli_status_error(cli, CATENA_PROTECTED, why,

@@ -17,6 +17,7 @@ struct restart {
     struct cli *cli;
     const char *list; /* the operand */
     uint32_t node;    /* 0: not given */
+    bool takes_best;  /* in place of one node for all chains */
     struct catena_cluster *cluster;
     bool *is_chosen; /* by chain */
     size_t chosen_count;
@@ -88,6 +89,28 @@ static bool is_newer(const struct catena_copy *a, const struct catena_copy *b)
     return versions_before(b->position, a->position);
 }
 
+/* NULL: there is none, or one is still being split and may turn out better. */
+static const struct catena_copy *best_copy(const struct restart *restart, uint32_t chain)
+{
+    const struct catena_copy *best = NULL;
+    for (size_t i = 0; i < restart->copies.count; i++) {
+        const struct catena_copy *copy = &restart->copies.items[i];
+        if (copy->chain != chain || !is_candidate(restart, copy))
+            continue;
+        if (restart->takes_best && copy->state == CATENA_COPY_SPLITTING)
+            return NULL;
+        best = best == NULL || is_newer(copy, best) ? copy : best;
+    }
+    return best;
+}
+
+/* The node from which the chain is to restart; 0: none. */
+static uint32_t node_for(const struct restart *restart, uint32_t chain)
+{
+    const struct catena_copy *best = restart->takes_best ? best_copy(restart, chain) : NULL;
+    return best != NULL ? best->node : restart->node;
+}
+
 static bool is_serving(const struct restart *restart, uint32_t number, uint32_t node)
 {
     const struct catena_chain *chain = &restart->cluster->chains[number];
@@ -132,9 +155,10 @@ static bool gives_up_records(const struct restart *restart)
 /* From when on the chain loses its writes if it restarts from the node; 0: at any time. */
 static uint64_t lost_since_ms(const struct restart *restart, uint32_t chain)
 {
+    uint32_t node = node_for(restart, chain);
     for (size_t i = 0; i < restart->copies.count; i++) {
         const struct catena_copy *copy = &restart->copies.items[i];
-        if (copy->chain == chain && copy->node == restart->node && is_candidate(restart, copy))
+        if (copy->chain == chain && copy->node == node && is_candidate(restart, copy))
             return catena_copies_written_ms(&restart->copies, i);
     }
     return 0;
@@ -153,30 +177,32 @@ static void print_loss(const struct restart *restart, uint32_t chain)
 static void print_chain(const struct restart *restart, uint32_t chain, size_t *index)
 {
     const struct catena_copies *copies = &restart->copies;
-    const struct catena_copy *best = NULL;
+    const struct catena_copy *best = best_copy(restart, chain);
     const struct catena_copy *own = NULL;
+    uint32_t node = node_for(restart, chain);
     for (; *index < copies->count && copies->items[*index].chain <= chain; (*index)++) {
         const struct catena_copy *copy = &copies->items[*index];
         if (copy->chain != chain)
             continue;
         copies_print_line(copy,
                           is_candidate(restart, copy) && is_serving(restart, chain, copy->node));
-        if (!is_candidate(restart, copy))
-            continue;
-        best = best == NULL || is_newer(copy, best) ? copy : best;
-        own = copy->node == restart->node ? copy : own;
+        own = copy->node == node && is_candidate(restart, copy) ? copy : own;
     }
     if (intact_replica(restart, chain) != 0)
         (void)printf("%5" PRIu32 "  has a live replica and needs no restart\n", chain);
-    else if (own == NULL && was_asked(restart, restart->node))
-        (void)printf("%5" PRIu32 "  node %" PRIu32 " has no copy: the chain would restart empty\n",
-                     chain, restart->node);
+    else if (own == NULL && was_asked(restart, node))
+        (void)printf("%5" PRIu32 "  node %" PRIu32
+                     " has no copy: the chain would restart empty%s\n",
+                     chain, node, best != NULL ? "; name `best` instead of a node" : "");
     else if (best == NULL)
-        (void)printf("%5" PRIu32 "  no node that answered has a copy\n", chain);
+        (void)printf("%5" PRIu32 "  no node that answered has a copy%s\n", chain,
+                     restart->takes_best ? " ready: the chain stays down" : "");
     else if (own != NULL && is_newer(best, own))
         (void)printf("%5" PRIu32 "  node %" PRIu32 " has a better copy than node %" PRIu32 "\n",
-                     chain, best->node, restart->node);
-    if (intact_replica(restart, chain) == 0 && was_asked(restart, restart->node))
+                     chain, best->node, node);
+    else if (restart->takes_best)
+        (void)printf("%5" PRIu32 "  node %" PRIu32 " has the best copy\n", chain, node);
+    if (intact_replica(restart, chain) == 0 && was_asked(restart, node))
         print_loss(restart, chain);
 }
 
@@ -211,11 +237,13 @@ static void print_json(const struct restart *restart, const char *result)
             copies_json_copy(&json, &restart->copies.items[i]);
     json_end(&json);
     json_array(&json, "losses");
-    for (uint32_t chain = 0; restart->node != 0 && chain < restart->cluster->chain_count; chain++) {
-        if (!restart->is_chosen[chain] || intact_replica(restart, chain) != 0)
+    for (uint32_t chain = 0; chain < restart->cluster->chain_count; chain++) {
+        if (!restart->is_chosen[chain] || node_for(restart, chain) == 0 ||
+            intact_replica(restart, chain) != 0)
             continue;
         json_object(&json, NULL);
         json_number(&json, "chain", chain);
+        json_number(&json, "node", node_for(restart, chain));
         json_number(&json, "since_ms", lost_since_ms(restart, chain));
         json_end(&json);
     }
@@ -286,17 +314,18 @@ static void await_restarts(const struct restart *restart)
 static void restart_chain(struct restart *restart, uint32_t chain)
 {
     struct cli *cli = restart->cli;
-    const struct catena_node *node = view_node(restart->cluster, restart->node);
-    enum catena_status status = catena_admin_chain_restart_from(cli->client, chain, restart->node);
+    uint32_t id = node_for(restart, chain);
+    const struct catena_node *node = view_node(restart->cluster, id);
+    enum catena_status status = catena_admin_chain_restart_from(cli->client, chain, id);
     if (status == CATENA_OK) {
-        cli_done(cli, "chain %" PRIu32 " restarts from node %" PRIu32, chain, restart->node);
+        cli_done(cli, "chain %" PRIu32 " restarts from node %" PRIu32, chain, id);
         return;
     }
     if (status == CATENA_INVALID && node == NULL)
         cli_fatal(cli, CLI_NOT_FOUND, "admin chain-restart-from: %s", catena_error_text());
     if (status == CATENA_INVALID && !view_node_is_confirmed(node))
         cli_status_fatal(cli, status, "start it, or name a node that runs",
-                         "admin chain-restart-from: node %" PRIu32 " is not alive", restart->node);
+                         "admin chain-restart-from: node %" PRIu32 " is not alive", id);
     char *why = cli_format("%s", catena_error_text());
     if (status != CATENA_BUSY || strcmp(restart->list, "all") != 0 ||
         !live_now(restart, chain, chain + 1))
@@ -311,13 +340,20 @@ static void restart_chains(struct restart *restart)
 {
     struct cli *cli = restart->cli;
     const struct catena_node *node = view_node(restart->cluster, restart->node);
-    if (node != NULL && view_node_is_alive(node))
+    size_t left_count = 0;
+    if (restart->takes_best || (node != NULL && view_node_is_alive(node)))
         refuse_intact_chains(restart);
     if (restart->chosen_count > 0 && restart->cluster->features < LEVEL_SET_ASIDE && !cli->is_json)
         cli_note(cli, "%s", consequence(restart));
-    for (uint32_t chain = 0; chain < restart->cluster->chain_count; chain++)
-        if (restart->is_chosen[chain])
+    for (uint32_t chain = 0; chain < restart->cluster->chain_count; chain++) {
+        if (restart->is_chosen[chain] && node_for(restart, chain) == 0) {
+            restart->is_chosen[chain] = false;
+            restart->chosen_count--;
+            left_count++;
+        } else if (restart->is_chosen[chain]) {
             restart_chain(restart, chain);
+        }
+    }
     await_restarts(restart);
     if (gives_up_records(restart) && !cli->is_json)
         cli_note(
@@ -327,9 +363,16 @@ static void restart_chains(struct restart *restart)
     if (restart->chosen_count > 0)
         warn_of_consequences(restart);
     if (cli->is_json)
-        print_json(restart, "done");
-    else if (!cli->is_quiet)
+        print_json(restart, left_count == 0 ? "done" : "incomplete");
+    else if (!cli->is_quiet && left_count == 0)
         (void)printf("done\n");
+    if (left_count > 0)
+        cli_fatal(
+            cli, CLI_NOT_FOUND,
+            "admin chain-restart-from: %zu chain(s) were restarted, and %zu stay down because no "
+            "running node has a copy ready. Start more nodes and run this again, or name a node to "
+            "restart them empty",
+            restart->chosen_count, left_count);
 }
 
 static void run(struct restart *restart)
@@ -347,8 +390,10 @@ static void run(struct restart *restart)
             print_json(restart, "planned");
         return;
     }
-    if (restart->node == 0)
-        cli_usage(cli, "admin chain-restart-from: the node id is missing");
+    if (restart->node == 0 && (!restart->takes_best || gives_up_records(restart)))
+        cli_usage(cli, "admin chain-restart-from: the node id is missing%s",
+                  gives_up_records(restart) ? ", which giving up records needs"
+                                            : "; `best` takes each chain's best copy");
     if (cli_value(cli, "yes") == NULL && gives_up_records(restart))
         cli_usage(cli,
                   "admin chain-restart-from gives up the records that node %" PRIu32
@@ -368,6 +413,8 @@ static void run(struct restart *restart)
 void admin_restart_run(struct cli *cli)
 {
     struct restart restart = {.cli = cli};
+    restart.takes_best = cli->operand_count > 2 && strcmp(cli->operands[2], "best") == 0;
+    cli->operand_count -= restart.takes_best;
     copies_operands(cli, &restart.list, &restart.node);
     if (restart.list == NULL)
         cli_usage(cli, "admin chain-restart-from: the chain's number is missing");

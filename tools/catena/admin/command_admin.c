@@ -52,7 +52,9 @@ static const struct cli_option options[] = {
      "bucket-quota, key quota: maximum number of objects; 0 or none: no limit"},
     {"suffix", 0, "TEXT",
      "recover, discard: lost objects of BUCKET go to BUCKET + TEXT (default -recovered)"},
-    {"force", 0, NULL, "discard: also delete copies that are corrupt or were not recovered"},
+    {"force", 0, NULL,
+     "discard: also delete copies that are corrupt or were not recovered; recover: do not check "
+     "the free space"},
     {"fragments", 0, NULL,
      "discard: delete no copies, but the erasure-coded fragments of what the restart lost"},
     {"policy", 0, "FILE", "key create, key set: the key's policy (- = standard input), or none"},
@@ -503,7 +505,8 @@ const struct cli_command command_admin = {
         "                                     and with --yes restart the chain from NODE's.\n"
         "                                     CHAIN: a number, several (0,4,17), or all: every\n"
         "                                     chain with no live replica. Also gives up lost\n"
-        "                                     records that give-up cannot\n"
+        "                                     records that give-up cannot. NODE `best`: each\n"
+        "                                     chain from its best copy, and none empty\n"
         "  set-aside [CHAIN [NODE]]           list what returning replicas have set aside\n"
         "  recover [CHAIN [NODE]]             write those objects to BUCKET-recovered\n"
         "  discard CHAIN [NODE] --yes         delete set-aside copies that were recovered\n"

@@ -22,6 +22,7 @@ static const struct cli_option options[] = {
     {"sidecar", 0, NULL, "keep content type, metadata and tags in FILE" KEEP_SUFFIX},
     UNSEAL_KEY_FILE,
     UNSEAL_CIPHERTEXT,
+    {"recovered", 0, NULL, "with -r, from a bucket of `admin recover`: keep newer writes in TO"},
     PREVIEW_OPTION,
     COPY_PRESERVE,
     COPY_INCLUDE,
@@ -135,6 +136,14 @@ static void check(struct command *command)
     if (name_is_marked(command->target))
         name_parse(cli, command->target, false, &name);
     cli_check(cli, condition_parse(cli, cli->values[CP_IF_NONE_MATCH], NULL, &command->op));
+    command->options.is_recovered = cli_value(cli, "recovered") != NULL;
+    if (command->options.is_recovered &&
+        (!command->is_recursive || command->source_count > 1 ||
+         cli->values[CP_IF_NONE_MATCH] != NULL || !name_is_marked(command->sources[0]) ||
+         !name_is_marked(command->target)))
+        cli_usage(
+            cli,
+            "--recovered needs -r, one source and a target in the cluster, and no --if-none-match");
     unseal_init(cli, cli->values[CP_KEY_FILE], cli->values[CP_CIPHERTEXT], &command->unseal);
     if (command->source_count == 1)
         return;
@@ -323,7 +332,8 @@ static void copy_all(struct command *command)
     /* For one file a condition that does not hold is the result; among many, the file is skipped.
      */
     command->options.keeps_existing =
-        (is_several || is_one_tree) && command->op.condition == CATENA_IF_ABSENT;
+        command->options.is_recovered ||
+        ((is_several || is_one_tree) && command->op.condition == CATENA_IF_ABSENT);
     copy_begin(&copy, command->cli, &command->options, name_without_mark(first));
     enum cli_exit exit = CLI_OK;
     if (is_several)

@@ -10,6 +10,7 @@
 #include "tools/catena/common/snapshots.h"
 #include "tools/catena/common/update.h"
 #include "tools/catena/copy/copy_attributes.h"
+#include "tools/catena/copy/recovered.h"
 #include "tools/catena/copy/sync_target.h"
 #include "tools/shared/file_meta.h"
 #include "tools/shared/json.h"
@@ -250,11 +251,11 @@ void across_restore(struct cli *cli, const struct name *name, struct catena_vers
     pass_alone((struct passage){.cli = cli, .from = name, .to = name, .id = id});
 }
 
-static void copy_counted(struct copy *copy, const struct name *from, const struct name *to,
-                         const struct catena_op_options *op, bool is_move)
+static void copy_counted(struct copy *copy, const struct name *from, struct catena_version id,
+                         const struct name *to, const struct catena_op_options *op, bool is_move)
 {
     struct passage passage = {
-        .cli = copy->cli, .from = from, .to = to, .condition = op, .is_move = is_move};
+        .cli = copy->cli, .from = from, .to = to, .condition = op, .id = id, .is_move = is_move};
     pass(&passage);
     if (may_add_plaintext(&passage))
         copy_goes_into(copy, to);
@@ -277,7 +278,7 @@ void across_object_within(struct copy *copy, const struct name *from, const stru
     else if (copy_keeps_existing(copy, to->bucket, to->key))
         return;
     else if (!copy->options->is_dry_run)
-        copy_counted(copy, from, to, op, false);
+        copy_counted(copy, from, (struct catena_version){0}, to, op, false);
     else if (copy_has_source(copy, from, NULL))
         (void)copy_only_tells_store(copy, to, op);
 }
@@ -310,10 +311,12 @@ static void copy_if_different(const struct job *job)
     struct catena_op_options op = CATENA_OP_OPTIONS_INIT;
     struct name from = name_with_key(tree->from, job->from);
     struct name to = name_with_key(tree->to, job->to);
+    struct catena_version id = {0};
     if (copy->options->keeps_existing)
         op.condition = CATENA_IF_ABSENT;
     if (has_object(job) || !pool_goes_on(&copy->pool) ||
-        copy_keeps_existing(copy, to.bucket, to.key))
+        (copy->options->is_recovered ? !recovered_choose(copy, &from, &to, &id, &op)
+                                     : copy_keeps_existing(copy, to.bucket, to.key)))
         return;
     if (job->target != NULL && job->target->content.is_sealed && !job->content.is_sealed)
         copy_failed(copy, CLI_FAILED,
@@ -321,7 +324,7 @@ static void copy_if_different(const struct job *job)
                                "it through a gateway (catena cp makes it a plaintext object)",
                                to.bucket, to.key));
     else if (!copy_only_tells(copy, "store", to.bucket, to.key))
-        copy_counted(copy, &from, &to, &op, tree->is_move);
+        copy_counted(copy, &from, id, &to, &op, tree->is_move);
 }
 
 static void run_job(void *context)

@@ -30,6 +30,7 @@ struct copy_options {
     bool is_sidecar;
     bool preserves;
     bool keeps_existing; /* --if-none-match */
+    bool is_recovered;   /* cp --recovered */
     bool deletes;
     struct filter filter;
 };

@@ -358,7 +358,7 @@ START_TEST(chains_that_wait_for_the_same_nodes_get_the_same_advice)
     run_s(5);
     for (uint32_t i = 0; i < CHAINS; i++)
         ck_assert_str_eq(advice(i), "start node 1 or 2 or 3; if their disks are lost permanently: "
-                                    "catena admin chain-restart-from CHAIN NODE");
+                                    "catena admin chain-restart-from all best");
     world_release(&world);
 }
 END_TEST

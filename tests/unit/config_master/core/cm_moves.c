@@ -533,7 +533,7 @@ START_TEST(status_says_what_becomes_of_chains_that_are_not_whole)
     ck_assert_msg(strncmp(text, "none of its replicas is alive | ", 32) == 0, "%s", text);
     ck_assert_ptr_nonnull(strstr(text,
                                  "| start node 3, the only in-sync replica; if its disk is "
-                                 "lost permanently: catena admin chain-restart-from CHAIN NODE"));
+                                 "lost permanently: catena admin chain-restart-from all best"));
     for (uint32_t node = 1; node <= 3; node++)
         world_restart(&world, node);
     world_run(&world, 60000000);
@@ -556,7 +556,7 @@ START_TEST(status_does_not_call_replicas_dead_whose_nodes_are_back)
     ck_assert_str_eq(trouble(&since_s),
                      "an in-sync replica is running, but it has not resumed yet | "
                      "it normally resumes by itself within seconds | if it does not, see the logs "
-                     "of its nodes; as a last resort: catena admin chain-restart-from CHAIN NODE");
+                     "of its nodes; as a last resort: catena admin chain-restart-from all best");
     world_run(&world, 60000000);
     ck_assert_str_eq(trouble(&since_s), "");
 }

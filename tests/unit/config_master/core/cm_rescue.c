@@ -3,6 +3,7 @@
 #include "base/features.h"
 #include "config_master/core/leader/rescue.h"
 #include "config_master/core/state/restarts.h"
+#include "config_master/core/status/alarms.h"
 #include "tests/unit/base/suite.h"
 #include "tests/unit/config_master/core/world.h"
 
@@ -324,6 +325,42 @@ START_TEST(status_says_what_to_do_with_an_unreadable_copy)
 }
 END_TEST
 
+static void report_a_recovered_copy(const struct world_node *node, struct wire_heartbeat *beat)
+{
+    beat->set_aside.pinned_bytes = node->id == 2 ? 4096 : 0;
+}
+
+static bool status_says(const char *words)
+{
+    struct text text = {0};
+    world_run(&world, 2000000);
+    cm_rescue_print(world.core, &text);
+    cm_alarms_print(world.core, &text);
+    bool is_said = strstr(text_cstr(&text), words) != NULL;
+    text_release(&text);
+    return is_said;
+}
+
+START_TEST(status_names_a_way_out_before_a_copy_has_filled_its_disk)
+{
+    world_init(&world);
+    world_start(&world, 3, 1);
+    world.on_beat = report_a_recovered_copy;
+    for (uint32_t id = 1; id <= 2; id++) {
+        world_node(&world, id)->profile = (struct wire_node_profile){.capacity = 1000, .free = 300};
+        world_node(&world, id)->data_bytes = 700;
+    }
+    ck_assert(!status_says("salvage"));
+    world_node(&world, 1)->profile.free = world_node(&world, 2)->profile.free = 150;
+    ck_assert(status_says("node 2: the disk is filling up") && status_says("salvage"));
+    world_node(&world, 2)->has_no_space = true;
+    ck_assert(status_says("refuses puts") && !status_says("delete objects"));
+    world_node(&world, 1)->has_no_space = true;
+    ck_assert(status_says("delete objects"));
+    world_release(&world);
+}
+END_TEST
+
 enum { OPEN_LOSS = WIRE_REPORT_CORRUPT | WIRE_REPORT_LOST | WIRE_REPORT_SEEKS };
 
 /* The head of a chain of three nodes lacks records, and the tail has come back. Returns the tail.
@@ -471,6 +508,7 @@ SUITE_MAIN("cm_rescue", a_restart_that_cursors_cannot_show_ends_all_feeds_before
            a_node_that_cannot_set_its_copy_aside_makes_way_for_another_joiner,
            status_says_that_a_copy_waits_for_a_child_chain,
            status_says_what_to_do_with_an_unreadable_copy,
+           status_names_a_way_out_before_a_copy_has_filled_its_disk,
            later_rows_a_snapshot_and_a_new_leader_keep_the_position_of_the_restart,
            a_lost_history_is_discarded_by_a_record_that_names_its_restart,
            a_node_can_withdraw_its_report_that_it_has_nothing_to_recover,
