@@ -180,6 +180,15 @@ void cn_findings_look(struct cn_findings *findings, unsigned family, struct slic
 
 /* ---- the result ---- */
 
+static bool is_readable(const struct cn_findings *findings, struct id128 upload, uint32_t index)
+{
+    struct wire_stub stub;
+    enum cn_chunk_form form = cn_chunk_form_of(
+        &findings->kv, (struct cn_chunk_name){findings->chain, upload, index}, &stub);
+    return form == CN_CHUNK_BYTES || form == CN_CHUNK_STUB;
+}
+
+/* R208: a corrupt block ends the scan. Of the chunks behind it, only those in it are missing. */
 static void add_missing(struct cn_findings *findings, const struct upload *upload)
 {
     struct cn_key from = cn_key_chunk(findings->chain, upload->id, 0);
@@ -192,10 +201,12 @@ static void add_missing(struct cn_findings *findings, const struct upload *uploa
         if (kv_scan_next(&chunks) ||
             kv_iterator_pass_damaged(&findings->kv, chunks.iterator, &chunks.key))
             (void)cn_chunk_name_of(chunks.key, &present);
+        bool is_cut = kv_iterator_err(&findings->kv, chunks.iterator) != ERR_OK;
         for (; next < present.index && !findings->is_overflowed; next++)
-            add(findings,
-                (struct cn_found_chunk){
-                    .upload = upload->id, .index = next, .is_new = true, .is_missing = true});
+            if (!is_cut || !is_readable(findings, upload->id, next))
+                add(findings,
+                    (struct cn_found_chunk){
+                        .upload = upload->id, .index = next, .is_new = true, .is_missing = true});
         next = present.index + 1;
     }
     kv_scan_abandon(&chunks); /* the core reads each chunk again before it acts */

@@ -189,6 +189,20 @@ START_TEST(unnamed_chunks_do_not_hide_a_missing_one)
 }
 END_TEST
 
+START_TEST(chunks_behind_a_corrupt_block_are_not_missing)
+{
+    struct cn_key key = cn_key_chunk(0, (struct id128){0, 7}, 0);
+    ck_assert(kv_memory_damage(world->nodes[1].store, CN_FAMILY_CHUNKS, cn_key_slice(&key)));
+    kv_memory_cut(world->nodes[1].store, CN_FAMILY_CHUNKS, cn_key_slice(&key), ERR_CORRUPT);
+    struct cn_verifier *verifier = verify(0, false);
+    const struct cn_verified *verified = cn_verifier_result(verifier);
+    ck_assert(!cn_verified_is_whole(verified));
+    ck_assert_uint_eq(verified->bad_chunks_count, 1);
+    ck_assert_uint_eq(verified->bad_chunks[0].index, 0);
+    cn_verifier_free(verifier);
+}
+END_TEST
+
 START_TEST(another_value_than_the_checksum_is_damage)
 {
     struct cn_key key = cn_key_chunk(0, (struct id128){0, 9}, 0);
@@ -227,6 +241,7 @@ int main(void)
     tcase_add_test(tests, ranges_cover_everything_and_add_up);
     tcase_add_test(tests, a_missing_row_changes_the_sum);
     tcase_add_test(tests, a_missing_chunk_is_named);
+    tcase_add_test(tests, chunks_behind_a_corrupt_block_are_not_missing);
     tcase_add_test(tests, an_upload_that_is_open_and_named_counts_once);
     tcase_add_test(tests, a_chunk_that_nobody_names_is_told_and_harmless);
     tcase_add_loop_test(tests, unnamed_chunks_do_not_hide_a_missing_one, 0, 2);
