@@ -387,6 +387,7 @@
     X(R199_NO_PAUSE, "R199", "master", "a joiner that was cancelled is chosen again at once") \
     X(R205_UNREAD_KEY_IS_MISSING, "R205", "chain", "a holder that cannot read a fragment's key counts as lacking it") \
     X(R206_AWAITED_NOT_NAMED, "R206", "chain", "a stripe is reported lost although a holder is only away") \
+    X(R213_STRIPES_NOT_CHECKED, "R213", "chain", "a scrub overlooks a stripe that all holders have lost") \
     X(R207_RUNNING_NODE_DONATES, "R207", "peers", "a copy of another host's disk runs while its node is alive") \
     X(R212_FULL_NODE_CHOSEN, "R212", "master", "a full node is chosen although it has to split its stale replica first") \
     X(R112_RELEASED_EARLY, "R112", "master", "former holders are released while a slot is unavailable") \

@@ -5,6 +5,7 @@
 #include "chainnode/core/chunks/purge.h"
 #include "chainnode/core/coding/job.h"
 #include "chainnode/core/coding/recv_fate_ask.h"
+#include "chainnode/core/coding/stripe_check.h"
 #include "chainnode/core/fragment/fetch.h"
 #include "chainnode/core/fragment/send.h"
 #include "chainnode/core/heartbeat.h"
@@ -441,6 +442,7 @@ void cn_core_step(struct cn_core *core, const struct cn_event *event, struct cn_
         break;
     case CN_EVENT_FRAGMENTS_SCRUBBED:
         cn_holder_scrubbed(core);
+        cn_stripe_check_begin(core);
         break;
     case CN_EVENT_CHUNK_CORRUPT:
         cn_recv_chunk_corrupt(core, event);

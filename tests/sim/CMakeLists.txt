@@ -228,7 +228,9 @@ if(NOT CATENA_SANITIZE)
   add_test(NAME sim_worlds_unbudgeted COMMAND catena-sim --unbudgeted --seed 700001 --worlds 8)
   # Restored masters choose a joiner that has a complete replica on a nearly full disk.
   add_test(NAME sim_restored_98300001 COMMAND catena-sim --unbudgeted --coding --seed 98300001)
-  set_tests_properties(sim_worlds_second_faults sim_worlds_unbudgeted sim_restored_98300001
+  # A stripe vanishes from all its holders (R213).
+  add_test(NAME sim_vanished_98700144 COMMAND catena-sim --unbudgeted --coding --seed 98700144)
+  set_tests_properties(sim_worlds_second_faults sim_worlds_unbudgeted sim_restored_98300001 sim_vanished_98700144
                        PROPERTIES TIMEOUT 600 LABELS sim)
 endif()
 # Promise 11: full links cost no replica.

@@ -121,12 +121,20 @@ struct cn_deletion {
     bool is_partial; /* a holder is away, so the DEAD record stays */
 };
 
+struct cn_stripe_check {
+    bool is_running;
+    struct cn_chunk_name next; /* the chunk that is examined once `request` is answered */
+    struct wire_stub stub;     /* of the stripe that `request` names */
+    struct cn_holder_request request;
+};
+
 struct cn_coder {
     struct list_node heads; /* the one that has waited longest for a turn comes first */
     struct list_node tasks;
     uint32_t tasks_count;
     struct cn_deletion deletions[CN_DELETIONS_MAX];
     uint32_t deletions_count;
+    struct cn_stripe_check check;
     uint64_t policy_version; /* the highest in the map */
     uint64_t round_us;       /* when the heads look for work next */
     unsigned work;           /* of the current step */

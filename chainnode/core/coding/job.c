@@ -3,6 +3,7 @@
 #include "chainnode/core/coding/cleanup.h"
 #include "chainnode/core/coding/encode.h"
 #include "chainnode/core/coding/pass.h"
+#include "chainnode/core/coding/stripe_check.h"
 #include "chainnode/core/coding/task.h"
 #include "chainnode/core/repair/lost_stripes.h"
 #include "chainnode/core/state/state.h"
@@ -115,6 +116,7 @@ void cn_coding_work(struct cn_core *core)
     if (coder->round_us <= core->now_us)
         run_round(core);
     cn_deletions_step(core);
+    cn_stripe_check_step(core);
     cn_coder_wake(core, coder->round_us);
 }
 
@@ -124,6 +126,8 @@ void cn_recv_fragment_done(struct cn_core *core, const struct wire_fragment_done
         core->dropped++;
     else if (done->is_deletion)
         cn_deletion_confirmed(core, done);
+    else if (done->request == core->coder->check.request.number)
+        cn_stripe_check_receive(core, done);
     else
         cn_encode_confirmed(core, done);
 }

@@ -98,9 +98,8 @@ void cn_slot_change_free(struct cn_holder *holder, struct cn_slot_change *change
 
 /* ---- records ---- */
 
-/* A record that cannot be read counts as present. */
-static bool has_record(const struct cn_core *core, unsigned family,
-                       const struct cn_fragment_key *key)
+bool cn_slot_has_record(const struct cn_core *core, unsigned family,
+                        const struct cn_fragment_key *key)
 {
     struct buf *head;
     struct kv_rest rest;
@@ -123,7 +122,7 @@ static bool mark(struct cn_core *core, struct kv_batch *batch, struct cn_marks *
                  const struct cn_fragment_name *name)
 {
     struct cn_fragment_key key = cn_fragment_key(marks->space, name, marks->scope);
-    if (has_record(core, CN_FAMILY_META, &key)) {
+    if (cn_slot_has_record(core, CN_FAMILY_META, &key)) {
         marks->count += marks->count == 0; /* a scan has missed it */
         return false;
     }
@@ -144,7 +143,7 @@ static void unmark(struct cn_core *core, struct kv_batch *batch, struct cn_marks
                    const struct cn_fragment_name *name)
 {
     struct cn_fragment_key key = cn_fragment_key(marks->space, name, marks->scope);
-    if (marks->count == 0 || !has_record(core, CN_FAMILY_META, &key))
+    if (marks->count == 0 || !cn_slot_has_record(core, CN_FAMILY_META, &key))
         return;
     kv_batch_delete(batch, CN_FAMILY_META, cn_fragment_key_slice(&key));
     marks->count--;
@@ -179,7 +178,7 @@ static void put(struct cn_core *core, struct kv_batch *batch, const struct cn_sl
     struct cn_fragment_key key = cn_fragment_key(CN_FRAGMENTS, name, CN_SCOPE_STRIPE);
     size_t length =
         cn_fragment_put(batch, &change->stub, name->slot, change->bytes, core->options.block_bytes);
-    if (!has_record(core, CN_FAMILY_CHUNKS, &key))
+    if (!cn_slot_has_record(core, CN_FAMILY_CHUNKS, &key))
         count(slot, cn_fragment_key_slice(&key), length, 1);
     unmark(core, batch, &slot->wanted, name);
     if (is_first_put(cn_holder(core), change))
@@ -190,7 +189,7 @@ static void want(struct cn_core *core, struct kv_batch *batch, struct cn_slot *s
                  const struct cn_fragment_name *name, bool is_corrupt)
 {
     struct cn_fragment_key key = cn_fragment_key(CN_FRAGMENTS, name, CN_SCOPE_STRIPE);
-    if (has_record(core, CN_FAMILY_CHUNKS, &key) != is_corrupt ||
+    if (cn_slot_has_record(core, CN_FAMILY_CHUNKS, &key) != is_corrupt ||
         !mark(core, batch, &slot->wanted, name))
         return;
     cn_holder(core)->counts.corrupt += is_corrupt;

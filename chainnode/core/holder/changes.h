@@ -59,6 +59,9 @@ void cn_slot_changes_write(struct cn_core *core, struct cn_job_batch *out);
 struct cn_slot_change *cn_slot_change_done(const struct cn_core *core);
 void cn_slot_change_free(struct cn_holder *holder, struct cn_slot_change *change);
 
+/* A record that cannot be read counts as present. */
+bool cn_slot_has_record(const struct cn_core *core, unsigned family,
+                        const struct cn_fragment_key *key);
 /* Whether this node may delete the whole slot (R108). */
 bool cn_slot_may_drop(const struct cn_core *core, const struct cn_slot *slot);
 

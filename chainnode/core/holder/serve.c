@@ -55,9 +55,30 @@ static enum err check_put(struct cn_core *core, const struct wire_fragment_put *
     return is_intact ? ERR_OK : ERR_CORRUPT;
 }
 
+/* It needs no epoch: a mark deletes nothing, and goes if the attempt turns out to be dead. */
+static void expect_fragment(struct cn_core *core, uint32_t node,
+                            const struct wire_fragment_put *put)
+{
+    struct cn_slot *slot = cn_slot_find(core, put->stripe.group, put->slot);
+    if (slot == NULL || !slot->is_complete || cn_slot_changes_are_many(cn_holder(core)))
+        return; /* the sender asks again */
+    const struct wire_fragment_done done = {.request = put->request, .err = ERR_EXISTS};
+    const struct cn_fragment_name name = {put->stripe, put->slot};
+    struct cn_fragment_key key = cn_fragment_key(CN_FRAGMENTS, &name, CN_SCOPE_STRIPE);
+    if (cn_slot_has_record(core, CN_FAMILY_CHUNKS, &key))
+        send_done(core, node, &done);
+    else
+        set_request(cn_slot_change(core, slot, CN_SLOT_MISSING, &put->stripe), node, put->request,
+                    0);
+}
+
 void cn_recv_fragment_put(struct cn_core *core, const struct cn_event *event)
 {
     const struct wire_fragment_put *put = &event->message->u.fragment_put;
+    if (put->stub.length == 0) {
+        expect_fragment(core, event->node, put);
+        return;
+    }
     struct buf *bytes = event->message->payload;
     struct wire_stub stub;
     enum err err = check_put(core, put, buf_slice(bytes), &stub);

@@ -4,6 +4,8 @@
 
 #include "chainnode/core/holder/changes.h"
 
+/* A put without a stub only says that the slot should have the fragment (R213). The answer is
+ * ERR_EXISTS if it has, and ERR_OK once it is marked as wanted. Older releases refuse it. */
 void cn_recv_fragment_put(struct cn_core *core, const struct cn_event *event);
 void cn_recv_fragment_delete(struct cn_core *core, const struct cn_event *event);
 void cn_recv_fragment_get(struct cn_core *core, const struct cn_event *event);

@@ -77,14 +77,13 @@ bool coding_can_spare(const struct sim_process *node)
 
 /* ---- corruption ---- */
 
-static void corrupt(struct world *world, struct stripe *stripe, unsigned slot, uint32_t node,
-                    bool may_vanish)
+static void corrupt(struct world *world, struct stripe *stripe, unsigned slot, uint32_t node)
 {
     static const char *const words[] = {"has a flipped bit", "is unreadable", "is missing"};
     struct kv_memory *store = sim_node_store(world, node);
     struct cn_fragment_key name = stripe_key(stripe, slot);
     struct slice key = cn_fragment_key_slice(&name);
-    uint64_t harm = events_draw(0, may_vanish ? 2 : 1);
+    uint64_t harm = events_draw(0, 2);
     if (harm == 0)
         (void)kv_memory_corrupt(store, CN_FAMILY_CHUNKS, key, events_draw(0, UINT32_MAX));
     else if (harm == 1)
@@ -123,7 +122,7 @@ bool coding_corrupt_fragments(struct world *world)
         unsigned slot = (unsigned)events_draw(0, cm_shape_width(group->shape) - 1);
         uint32_t node = source_of(world, &group->slots[slot]);
         if (node != 0)
-            corrupt(world, stripe, slot, node, i < margin);
+            corrupt(world, stripe, slot, node);
     }
     return count > 0;
 }
