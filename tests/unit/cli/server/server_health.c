@@ -1,7 +1,11 @@
 #include "tools/catena/server/health.h"
 
+#include <stdio.h>
+#include <stdlib.h>
+
 #include "base/features.h"
 #include "tests/unit/base/suite.h"
+#include "tools/catena/admin/health_view.h"
 #include "tools/catena/server/server.h"
 #include "tools/shared/cluster_view.h"
 
@@ -324,7 +328,29 @@ START_TEST(quiesced_chain_is_unhealthy_only_in_a_planned_stop)
 }
 END_TEST
 
-SUITE_MAIN("server_health", quiesced_chain_is_unhealthy_only_in_a_planned_stop,
+START_TEST(health_line_names_chains_that_are_down_beside_unreadable_objects)
+{
+    char *line = NULL;
+    size_t length = 0;
+    struct catena_coding coding = {.groups_degraded = 1, .groups_unreadable = 1, .margin = -1};
+    make_healthy();
+    view.notices = "";
+    view.coding = &coding;
+    chains[0].member_count = 0;
+    FILE *usual = stdout;
+    stdout = open_memstream(&line, &length);
+    view_print_health(&view);
+    ck_assert_int_eq(fclose(stdout), 0);
+    stdout = usual;
+    line[strcspn(line, "\n")] = '\0';
+    ck_assert_str_eq(line, "health   DEGRADED: the data of 1 of 2 chains is unavailable; some "
+                           "erasure-coded objects are UNREADABLE");
+    free(line);
+}
+END_TEST
+
+SUITE_MAIN("server_health", health_line_names_chains_that_are_down_beside_unreadable_objects,
+           quiesced_chain_is_unhealthy_only_in_a_planned_stop,
            failed_probe_counts_without_the_control_thread,
            chain_that_cannot_resume_holds_no_host_back,
            host_is_not_ready_while_the_masters_are_rolled_back,
