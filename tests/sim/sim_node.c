@@ -1,5 +1,5 @@
 /* The driver of a chain node: chainnode/core over simulated parts. The worker only; its supervisor
- * is sim_supervisor.c. Links: to other nodes by their id, to masters by MASTER_LINK + id. */
+ * is sim_supervisor.c. Links: to other nodes by their id, to masters by SIM_MASTER_LINK + id. */
 #include <string.h>
 
 #include "base/buf.h"
@@ -25,9 +25,10 @@
 #include "tests/sim/sim.h"
 #include "tests/sim/sim_chunks.h"
 #include "tests/sim/sim_folders.h"
+#include "tests/sim/sim_leader.h"
 #include "tests/sim/workers.h"
 
-enum { MASTER_LINK = 1000, HEARTBEAT_US = 100000, WALK_US_MAX = 50000 };
+enum { WALK_US_MAX = 50000 };
 
 /* A walk that the core has asked for, or that of a scrub: first its batches are stored, then the
  * rows are kept as they are, and some time later they were counted. */
@@ -69,12 +70,7 @@ struct sim_node {
     struct map accepted;                      /* conn -> struct accepted */
     uint64_t links_due_us;                    /* when the core is told of its links again */
     uint64_t return_paths[SIM_NODES_MAX + 1]; /* as in chainnode/io/load/peers.h */
-    /* Which master leads, as chainnode/io/masters.c sees it. */
-    uint32_t leader;                        /* master id, 0 = unknown */
-    uint32_t answered[SIM_MASTERS_MAX + 1]; /* the master on each link */
-    uint64_t confirmed_until_us;
-    struct wire_message last;
-    uint32_t last_sent; /* bit per master */
+    struct sim_leader masters;
 };
 
 struct accepted {
@@ -82,83 +78,6 @@ struct accepted {
     uint32_t id;
     uint64_t incarnation;
 };
-
-/* ---- to the leading master ---- */
-
-static void pass_to(struct sim_node *node, uint32_t master)
-{
-    if (node->last.type == WIRE_NONE || (node->last_sent >> master & 1u) != 0)
-        return;
-    if (process_link_send(node->process, MASTER_LINK + master, &node->last))
-        node->last_sent |= 1u << master;
-}
-
-static void pass_to_all(struct sim_node *node)
-{
-    for (uint32_t id = 1; id <= node->process->world->options.masters; id++)
-        pass_to(node, id);
-}
-
-static void send_master(struct sim_node *node, const struct wire_message *message)
-{
-    wire_message_release(&node->last);
-    wire_message_copy(message, &node->last);
-    if (message->type == WIRE_HEARTBEAT && node->process->world->options.hosts)
-        hosts_report(node->process, &node->last.u.heartbeat);
-    if (message->type == WIRE_HEARTBEAT)
-        node->last.u.heartbeat.failed_reads = fault_second_slow_failures(node->process);
-    node->last_sent = 0;
-    if (node->leader != 0 && node->process->local_us < node->confirmed_until_us)
-        pass_to(node, node->leader);
-    if (node->last_sent == 0)
-        pass_to_all(node);
-}
-
-static void forget_leader(struct sim_node *node, uint32_t master)
-{
-    if (node->leader != master)
-        return;
-    node->leader = 0;
-    node->confirmed_until_us = 0;
-}
-
-/* The link on which that master has answered last, or else the one that was meant for it. */
-static uint32_t link_to(const struct sim_node *node, uint32_t master)
-{
-    for (uint32_t link = 1; master != 0 && link <= SIM_MASTERS_MAX; link++)
-        if (node->answered[link] == master && process_link_is_up(node->process, MASTER_LINK + link))
-            return link;
-    return master;
-}
-
-/* True if the core should see it. */
-static bool hear_master(struct sim_node *node, uint32_t master, const struct wire_message *message)
-{
-    if (message->type == WIRE_REFUSED &&
-        (message->u.refused.err == ERR_NOT_LEADER || message->u.refused.err == ERR_NO_LEADER)) {
-        forget_leader(node, master);
-        uint32_t hint = link_to(node, message->u.refused.leader);
-        if (hint != 0)
-            pass_to(node, hint);
-        else
-            pass_to_all(node);
-        return false;
-    }
-    if (message->type == WIRE_BEAT_REPLY && node->last.type == WIRE_HEARTBEAT &&
-        message->u.beat_reply.founding < node->last.u.heartbeat.founding)
-        return false; /* R47 */
-    if (message->type == WIRE_BEAT_REPLY && message->u.beat_reply.may_stand_by &&
-        node->process->is_donor) {
-        node->process->is_standing_by = true;
-        return false; /* R148 */
-    }
-    if (message->type == WIRE_BEAT_REPLY && message->u.beat_reply.err == ERR_OK &&
-        message->u.beat_reply.lease) {
-        node->leader = master;
-        node->confirmed_until_us = node->process->local_us + HEARTBEAT_US * 5 / 2;
-    }
-    return true;
-}
 
 struct map_teller {
     struct sim_process *process;
@@ -218,7 +137,7 @@ static void run_effect(struct sim_node *node, struct cn_effect *effect)
     case CN_EFFECT_SEND_MASTER:
         if (kill_point(process, SIM_SENDS, &effect->message, SIM_BEFORE))
             return;
-        send_master(node, &effect->message);
+        sim_leader_send(&node->masters, &effect->message);
         (void)kill_point(process, SIM_SENDS, &effect->message, SIM_AFTER);
         return;
     case CN_EFFECT_FOLDER:
@@ -399,8 +318,7 @@ static void node_start(struct sim_process *process)
     struct world *world = process->world;
     map_init(&node->accepted);
     cn_effects_init(&node->effects);
-    node->leader = 0;
-    node->confirmed_until_us = 0;
+    sim_leader_start(&node->masters, process);
     node->expects_halt = false;
     node->links_due_us = 0;
     memset(node->return_paths, 0, sizeof node->return_paths);
@@ -431,7 +349,7 @@ static void node_start(struct sim_process *process)
         .address = slice_of_text(process->address),
         .weight = 100,
         .pid = process->id,
-        .heartbeat_us = HEARTBEAT_US,
+        .heartbeat_us = SIM_HEARTBEAT_US,
         .idle_us = 100000,
         .neighbour_us = 400000,
         .upload_idle_us = 3000000,
@@ -465,7 +383,7 @@ static void node_start(struct sim_process *process)
         return;
     }
     for (uint32_t id = 1; id <= world->options.masters; id++)
-        process_link(process, MASTER_LINK + id, process_find(world, SIM_MASTER, id)->address);
+        process_link(process, SIM_MASTER_LINK + id, process_find(world, SIM_MASTER, id)->address);
     tell_space(node);
 }
 
@@ -484,8 +402,7 @@ static void node_stop(struct sim_process *process)
     cn_effects_release(&node->effects);
     cn_core_free(node->core);
     node->core = NULL;
-    wire_message_release(&node->last);
-    node->last = (struct wire_message){0};
+    sim_leader_stop(&node->masters);
     size_t cursor = 0;
     struct accepted *accepted;
     while ((accepted = map_next(&node->accepted, &cursor, NULL)) != NULL)
@@ -534,15 +451,8 @@ static void on_accepted_message(struct sim_node *node, struct sim_item *item)
 static void on_link(struct sim_node *node, struct sim_item *item)
 {
     struct cn_event event = {.node = item->link, .refused = item->refused};
-    if (item->link > MASTER_LINK) {
-        uint32_t master = item->link - MASTER_LINK;
-        if (item->kind == SIM_ITEM_DOWN)
-            forget_leader(node, master);
-        if (item->kind == SIM_ITEM_UP)
-            node->answered[master] = item->hello.id;
-        if (item->kind == SIM_ITEM_UP && node->process->local_us >= node->confirmed_until_us)
-            pass_to(node, master);
-        if (item->kind != SIM_ITEM_MESSAGE || !hear_master(node, master, &item->message))
+    if (item->link > SIM_MASTER_LINK) {
+        if (!sim_leader_hear(&node->masters, item))
             return;
         event = (struct cn_event){.kind = CN_EVENT_RECEIVE_MASTER, .message = &item->message};
     } else if (item->kind == SIM_ITEM_MESSAGE) {
@@ -612,7 +522,7 @@ static void node_item(struct sim_process *process, struct sim_item *item)
 static void tell_links(struct sim_node *node)
 {
     struct cn_link links[SIM_NODES_MAX + 1];
-    node->links_due_us = node->process->local_us + HEARTBEAT_US / 2;
+    node->links_due_us = node->process->local_us + SIM_HEARTBEAT_US / 2;
     bandwidth_signs(node->process, links, node->return_paths);
     for (uint32_t id = 0; id <= node->process->world->options.nodes; id++)
         cn_core_step(node->core,
