@@ -9,7 +9,8 @@ endforeach()
 add_test(NAME style_options
          COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/options.sh ${CMAKE_BINARY_DIR}/bin
          WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
-set_tests_properties(style_options PROPERTIES LABELS style TIMEOUT 300)
+add_test(NAME style_help COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/help.py ${CMAKE_BINARY_DIR}/bin)
+set_tests_properties(style_options style_help PROPERTIES LABELS style TIMEOUT 300)
 
 add_test(NAME style_reference COMMAND ${CMAKE_SOURCE_DIR}/tools/reference/generate.py --check)
 add_test(NAME style_chart COMMAND ${CMAKE_SOURCE_DIR}/tools/reference/chart.py --check)

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "tools/catena/common/commands.h"
+#include "tools/catena/common/operation.h"
 #include "tools/catena/common/similar.h"
 #include "tools/catena/common/update.h"
 #include "tools/shared/key_ring.h"
@@ -44,7 +45,9 @@ static const struct cli_option common[] = {
 };
 enum { COMMON_COUNT = sizeof common / sizeof common[0] };
 
-static void print_option(FILE *out, const struct cli_option *option)
+/* `only`: show what it means for that operation; may be NULL. */
+static void print_option(FILE *out, const struct cli_option *option,
+                         const struct cli_operation *only)
 {
     char left[64];
     char letter[8] = "    ";
@@ -52,7 +55,15 @@ static void print_option(FILE *out, const struct cli_option *option)
         (void)snprintf(letter, sizeof letter, "-%c, ", option->letter);
     (void)snprintf(left, sizeof left, "%s--%s%s%s", letter, option->name,
                    option->value != NULL ? " " : "", option->value != NULL ? option->value : "");
-    (void)fprintf(out, "  %-28s  %s\n", left, option->help);
+    struct slice help =
+        only != NULL ? operation_option_help(only, option) : slice_of_text(option->help);
+    (void)fprintf(out, "  %-28s  ", left);
+    for (size_t i = 0; i < help.length; i++)
+        if (help.data[i] == '\n')
+            (void)fprintf(out, ";\n%32s", "");
+        else
+            (void)fputc(help.data[i], out);
+    (void)fputc('\n', out);
 }
 
 static void print_help(FILE *out)
@@ -64,10 +75,11 @@ static void print_help(FILE *out)
         (void)fprintf(out, "  %-10s %s\n", commands[i]->name, commands[i]->summary);
     (void)fputs("\nOptions of every command:\n", out);
     for (size_t i = 0; i < COMMON_COUNT; i++)
-        print_option(out, &common[i]);
+        print_option(out, &common[i], NULL);
     (void)fputs("\n"
                 "Objects are written BUCKET/KEY. `catena COMMAND --help` describes a command; "
                 "`catena --version` prints the version.\n"
+                "What is marked (beta) is tested less than the rest.\n"
                 "Exit status: 0 done, 1 failed, 2 usage, 3 not found, 4 condition did not hold,\n"
                 "5 outcome unknown, 6 unreachable or timed out, 7 no space, 8 corrupt, 9 degraded "
                 "(status --check),\n"
@@ -114,16 +126,37 @@ static bool is_overridden(const struct cli_command *command, const struct cli_op
     return false;
 }
 
-static void print_command_help(FILE *out, const struct cli_command *command)
+static void print_overview(FILE *out, const struct cli_command *command)
 {
-    (void)fprintf(out, "usage: catena %s [OPTION...]%s%s\n\n%s.\n\n%s\nOptions:\n", command->name,
+    (void)fprintf(out, "usage: catena %s [OPTION...]%s%s\n\n%s.\n\n%s", command->name,
                   command->operands[0] != '\0' ? " " : "", command->operands, command->summary,
                   command->details);
+    if (command->operation_count > 0)
+        (void)fputs("\nOperations (each has its own --help):\n", out);
+    for (size_t i = 0; i < command->operation_count; i++) {
+        const char *help = command->operations[i].help;
+        (void)fprintf(out, "  %-18s  %.*s\n", command->operations[i].name,
+                      (int)strcspn(help, "\n") - 1, help);
+    }
+}
+
+static void print_command_help(FILE *out, const struct cli_command *command,
+                               const struct cli_operation *only)
+{
+    if (only == NULL)
+        print_overview(out, command);
+    else
+        (void)fprintf(out, "usage: catena %s %s%s%s\n\n%s\n\nExample: catena %s %s%s%s\n",
+                      command->name, only->name, only->usage[0] != '\0' ? " " : "", only->usage,
+                      only->help, command->name, only->name, only->example[0] != '\0' ? " " : "",
+                      only->example);
+    (void)fputs("\nOptions:\n", out);
     for (size_t i = 0; i < command->option_count; i++)
-        print_option(out, &command->options[i]);
+        if (only == NULL || operation_takes(only, &command->options[i]))
+            print_option(out, &command->options[i], only);
     for (size_t i = 0; i < COMMON_COUNT; i++)
         if (!is_overridden(command, &common[i]))
-            print_option(out, &common[i]);
+            print_option(out, &common[i], NULL);
 }
 
 /* What getopt_long wants, for the common options and those of the command (may be NULL). */
@@ -287,12 +320,12 @@ static void run(struct cli *cli, int argc, char **argv)
             cli->literal_count = argc - 1 - i;
     optind = 0; /* getopt starts afresh */
     parse(cli, argc, argv, &wants_help);
-    if (wants_help) {
-        print_command_help(stdout, cli->command);
-        return;
-    }
     cli->operands = argv + optind;
     cli->operand_count = argc - optind;
+    if (wants_help) {
+        print_command_help(stdout, cli->command, operation_of(cli));
+        return;
+    }
     int most = cli->command->operands_max;
     if (cli->operand_count < cli->command->operands_min || (most >= 0 && cli->operand_count > most))
         cli_usage(cli, "usage: catena %s [OPTION...]%s%s (see catena %s --help)",

@@ -155,7 +155,7 @@ enum args_outcome mount_options_parse(int argc, char *const *argv,
     };
     const struct args_spec spec = {
         .program = "catena-mount",
-        .summary = "mounts a bucket as a directory",
+        .summary = "mounts a bucket as a directory (beta)",
         .operands = "BUCKET[/PREFIX] DIR",
         .operands_max = 2,
         .footer = "-o NAME[=VALUE],... gives the same options as mount(8) and fstab write them.\n"

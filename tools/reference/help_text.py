@@ -11,6 +11,7 @@ from pathlib import Path
 
 OPTION = re.compile(r" {2,6}(?:(-[a-zA-Z]), )?--([a-z0-9-]+)(?: (\S+))?(?: {2,}(.*))?")
 CONTINUATION = " " * 30
+OPERATIONS = "Operations (each has its own --help):"
 
 
 class SourceError(Exception):
@@ -57,7 +58,8 @@ def parse(text: str) -> Help:
         match = OPTION.fullmatch(first)
         if match is None:
             raise SourceError(f"cannot read this line of a --help as an option: {line}")
-        options.append(Option(match[2], match[1] or "", match[3] or "", " ".join([match[4] or "", *more]).strip()))
+        meaning = " ".join(part.strip() for part in [match[4] or "", *more]).strip()
+        options.append(Option(match[2], match[1] or "", match[3] or "", meaning))
 
     usage = re.search(r"^usage: (.*\n(?: .*\n)*)", head, flags=re.MULTILINE)
     if usage is None:
@@ -86,6 +88,12 @@ def read(programs: Path, command: str) -> Help:
 def commands(overview: Help) -> list[str]:
     """The commands that `catena --help` lists."""
     return [f"catena {match[1]}" for line in overview.details if (match := re.match(r"  ([a-z]+) +[A-Z]", line))]
+
+
+def operations(text: Help) -> tuple[list[str], list[str]]:
+    """The names of a command's operations, if it lists any, and the rest of its details."""
+    start = text.details.index(OPERATIONS) if OPERATIONS in text.details else len(text.details)
+    return [line.strip().partition("  ")[0] for line in text.details[start + 1 :]], text.details[:start]
 
 
 def variable(server: Help, option: Option) -> str:

@@ -97,6 +97,12 @@ def option_table(read: Reader, command: str) -> list[str]:
     return ["\n".join(["| " + " | ".join(rows[0]) + " |", "|---" * len(rows[0]) + "|", *lines])]
 
 
+def operation(text: Help) -> list[str]:
+    """Its usage, and its text with the example. The command's table has its options."""
+    example = text.details[0].removeprefix("Example: ")
+    return [code_block(text.usage), wrap(f"{markdown(sentence(text.summary))} Example: `{example}`")]
+
+
 def index(source: str) -> str:
     rows = ["| topic | commands and programs |", "|---|---|"]
     for section in source.split("\n## ")[1:]:
@@ -119,7 +125,9 @@ def expand(block: str, source: str, read: Reader) -> list[str]:
     if directive == "@help":
         text = read(command)
         summary = [wrap(markdown(sentence(text.summary)))] if text.summary else []
-        return [code_block(text.usage), *summary, *details(text.details), *option_table(read, command)]
+        names, rest = help_text.operations(text)
+        listed = [part for name in names for part in operation(read(f"{command} {name}"))]
+        return [code_block(text.usage), *summary, *details(rest), *listed, *option_table(read, command)]
     if directive.startswith("@"):
         raise SourceError(f"{TEXT}: unknown directive {directive}; the top of the file lists them")
     return [block]

@@ -32,16 +32,17 @@ static const struct cli_option options[] = {
     {"chains", 0, "NUMBER", "init: number of chains (default 64)"},
     {"replicas", 0, "NUMBER", "init: replicas per chain (default 3)"},
     {"yes", 'y', NULL,
-     "confirm chain-restart-from, give-up and discard (writes may be lost), set tls-only on "
-     "(plaintext "
-     "clients are cut off), rekey, restore-confirm and restore-discard"},
-    {"grant", 0, "BUCKET:RIGHT", "key: grant read, write, owner or none; may be repeated"},
+     "chain-restart-from, give-up, discard: do it, although writes may be lost\n"
+     "set: turn tls-only on, although clients still connect in plaintext\n"
+     "rekey, restore-confirm, restore-discard: make the change"},
+    {"grant", 0, "BUCKET:RIGHT", "key create: grant a right; may be repeated"},
     {"secret-stdin", 0, NULL, "key create: read the secret from the first line of standard input"},
     {"keep-old", 0, NULL, "key rotate: the old secret stays valid until the next rotation"},
     {"wait", 'w', NULL,
-     "node-drain: wait until the node is empty; split-chains: until the split is done; scrub: "
-     "until all data is verified (exit status 9: repaired, 8: not repaired); bucket-coding: until "
-     "the bucket has no backlog"},
+     "node-drain: wait until the node is empty\n"
+     "split-chains: wait until the split is done\n"
+     "scrub: wait until all data is verified, and print a verdict for each disk\n"
+     "bucket-coding: wait until the bucket has no backlog"},
     {"stop", 0, NULL, "scrub: stop the running scrub"},
     {"rate", 0, "BYTES", "scrub: rate limit per node, in bytes per second, such as 50MiB"},
     {"dry-run", 'n', NULL,
@@ -53,8 +54,8 @@ static const struct cli_option options[] = {
     {"suffix", 0, "TEXT",
      "recover, discard: lost objects of BUCKET go to BUCKET + TEXT (default -recovered)"},
     {"force", 0, NULL,
-     "discard: also delete copies that are corrupt or were not recovered; recover: do not check "
-     "the free space"},
+     "discard: also delete copies that are corrupt or were not recovered\n"
+     "recover: do not check the free space"},
     {"fragments", 0, NULL,
      "discard: delete no copies, but the erasure-coded fragments of what the restart lost"},
     {"policy", 0, "FILE", "key create, key set: the key's policy (- = standard input), or none"},
@@ -381,7 +382,8 @@ static void run_set(struct cli *cli)
 {
     uint64_t value = 0;
     if (cli->operand_count < 3)
-        cli_usage(cli, "admin set: a setting and its value are required (see catena admin --help)");
+        cli_usage(cli,
+                  "admin set: a setting and its value are required (see catena admin set --help)");
     bool is_size = strcmp(cli->operands[1], "repair-rate") == 0 ||
                    strcmp(cli->operands[1], "coding-rate") == 0;
     if (is_size && !args_parse_size(cli->operands[2], &value))
@@ -480,84 +482,109 @@ static void run(struct cli *cli)
     cli_usage(cli, "admin: unknown operation \"%s\" (see catena admin --help)", cli->operands[0]);
 }
 
+static const struct cli_operation helps[] = {
+    {"init", "[--chains NUMBER] [--replicas NUMBER]", "Create a new cluster's chains, once.",
+     "--chains 128"},
+    {"master-add", "ID HOST:PORT",
+     "Add a master.\nStart it first, with --join on an empty directory.", "4 host4:7000"},
+    {"master-remove", "ID", "Remove a master.", "2"},
+    {"transfer-leader", "ID", "Make another master the leader (0: any).", "0"},
+    {"node-drain", "ID|HOST [--wait] [--dry-run]",
+     "Move all replicas of a node or host to other nodes.", "4 --wait"},
+    {"node-undrain", "ID|HOST", "Let a drained node hold replicas again.", "4"},
+    {"node-weight", "ID|HOST NUMBER|default", "Override a node's share of the data.", "4 default"},
+    {"node-remove", "ID", "Remove a node that is down or drained.", "4"},
+    {"maintenance", "ID|HOST TIME", "Plan an absence: delay re-replication for TIME (0 ends it).",
+     "host2 2h"},
+    {"stop", "", "Quiesce every chain before a shutdown of the cluster.", ""},
+    {"start", "", "Resume after a stop, with the nodes that are up.", ""},
+    {"chain-restart-from", "CHAIN [NODE|best] [--dry-run] [--yes]",
+     "Restart a chain whose replicas are all lost (beta).\nShows each live node's copy, and with "
+     "--yes restarts the chain from that of NODE.\nWith `best`, each chain restarts from its best "
+     "copy, and none restarts empty.\nCHAIN is a number, several (0,4,17), or all: every chain "
+     "with no live replica.\nIt also gives up lost records that give-up cannot.",
+     "all best --dry-run"},
+    {"set-aside", "[CHAIN [NODE]]",
+     "List the objects that a chain restart dropped and nodes have kept.", "17"},
+    {"recover", "[CHAIN [NODE]] [--dry-run] [--suffix TEXT] [--force]",
+     "Write set-aside objects to BUCKET-recovered.", "--dry-run"},
+    {"discard", "CHAIN [NODE] [--fragments] [--suffix TEXT] [--force] [--dry-run] [--yes]",
+     "Delete set-aside copies that were recovered.", "17 --yes"},
+    {"split-chains", "[--wait]", "Double the number of chains, for more nodes.", "--wait"},
+    {"scrub", "[NODE] [--wait] [--rate BYTES] [--stop]",
+     "Verify all data on the nodes, and repair corruption.\nExit status with --wait: 0 intact, 9 "
+     "repaired, 8 not repaired, 1 or 7 not all verified.",
+     "--wait --rate 50MiB"},
+    {"damaged", "", "List corrupt objects by bucket, key and version.", ""},
+    {"give-up", "CHAIN [--dry-run] [--yes]", "Give up a chain's lost records.", "17 --dry-run"},
+    {"rekey", "[BUCKET] --key-file FILE [--dry-run] [--yes] [--unblock]",
+     "Re-wrap all data keys with the first encryption key.\nWith --dry-run, it only counts what "
+     "needs each key.",
+     "--key-file encryption-keys --yes"},
+    {"set", "NAME VALUE [--yes]",
+     "Change a setting of the cluster.\nreplicas and write-floor are 1 to 7.\nrebalance, "
+     "rebalance-roles, any-replica and tls-only are on or off.\ndelete-after and replace-after are "
+     "seconds.\nrepair-rate (0: no limit) and coding-rate (0: default) are bytes per second and "
+     "node.\nfeatures is a feature level, and cannot be lowered again.",
+     "write-floor 2"},
+    {"key create",
+     "ID [--grant BUCKET:RIGHT]... [--policy FILE] [--expires TIME] [--admin on|off] "
+     "[--secret-stdin]",
+     "Create an S3 access key, and print its secret.\nRIGHT is read, write, owner or none. BUCKET "
+     "may be * or end with *.",
+     "app --grant photos:write"},
+    {"key list", "", "List the access keys.", ""},
+    {"key rotate", "ID [--keep-old]", "Give an access key a new secret, and print it.", "app"},
+    {"key grant", "ID BUCKET:RIGHT...",
+     "Change an access key's rights on buckets.\nRIGHT is read, write, owner or none. BUCKET may "
+     "be * or end with *.",
+     "app 'logs-*:read'"},
+    {"key set", "ID [--policy FILE] [--expires TIME] [--admin on|off]", "Change an access key.",
+     "app --expires 90d"},
+    {"key policy", "ID", "Print the policy of an access key.", "app"},
+    {"key explain", "ID ACTION [BUCKET[/KEY]] [--source-ip ADDRESS] [--https]",
+     "Say whether an access key may do something, and why.\nExit status 4: it may not.",
+     "app s3:GetObject photos/cat.jpg"},
+    {"key quota", "[ID [SIZE|none]] [--objects NUMBER]",
+     "Set or show the quota of all buckets that an access key owns.", "app 1TiB"},
+    {"key revoke", "ID", "Remove an access key.", "app"},
+    {"key", "OPERATION [ARGUMENT...]",
+     "Manage S3 access keys.\nOPERATION is create, list, rotate, grant, set, policy, explain, "
+     "quota or revoke.",
+     "create --help"},
+    {"bucket-public", "BUCKET on|off", "Allow or forbid anonymous reads over S3.", "photos on"},
+    {"bucket-quota", "[BUCKET [SIZE|none]] [--objects NUMBER]",
+     "Set a bucket's quota, or show its usage.", "photos 10GiB"},
+    {"bucket-owner", "BUCKET ID|none", "Set the access key whose quota a bucket counts toward.",
+     "photos app"},
+    {"bucket-coding", "[BUCKET [K+M|off]] [--after TIME] [--min-size SIZE] [--dry-run] [--wait]",
+     "Set or show the erasure coding of a bucket (beta).\nLarge objects become K data and M parity "
+     "fragments; off turns them back into replicas.",
+     "photos 4+2"},
+    {"backup", "FILE", "Back up the masters' state, including secrets (-: standard output).",
+     "masters.backup"},
+    {"backup-show", "FILE", "Describe a backup file, without secrets.", "masters.backup"},
+    {"restore-confirm", "[KIND [BUCKET]] [--yes]",
+     "Show what a restore or rebuild has paused, or put it in force.\nKIND is all, lifecycle, "
+     "policy, public, acls, schedules, keys or s3.",
+     "lifecycle photos --yes"},
+    {"restore-discard", "[KIND [BUCKET]] [--yes]",
+     "Show what a restore or rebuild has paused, or remove it.\nKIND is all, lifecycle, policy, "
+     "public, acls or schedules.",
+     "policy photos --yes"},
+};
+
 const struct cli_command command_admin = {
     .name = "admin",
     .operands = "OPERATION [ARGUMENT...]",
     .summary = "Administer the cluster",
-    .details =
-        "Operations:\n"
-        "  init [--chains N] [--replicas N]   create the chains of a new cluster, once\n"
-        "  master-add ID HOST:PORT            add a master (started with --join on an empty "
-        "directory)\n"
-        "  master-remove ID                   remove a master\n"
-        "  transfer-leader ID                 make another master the leader (0: any)\n"
-        "  node-drain ID|HOST [--wait]        move all its replicas to other nodes; --dry-run: "
-        "estimate\n"
-        "  node-undrain ID|HOST               let a drained node hold replicas again\n"
-        "  node-weight ID|HOST N|default      override the weight: a node's share of the data\n"
-        "  node-remove ID                     remove a node that is down or drained\n"
-        "  maintenance ID|HOST TIME           plan an absence: delay re-replication of its chains\n"
-        "                                     for TIME (2h, 30m); 0 ends maintenance\n"
-        "  stop                               quiesce every chain before a shutdown of the "
-        "cluster\n"
-        "  start                              resume after a stop, with the nodes that are up\n"
-        "  chain-restart-from CHAIN NODE      all replicas are lost: show each live node's copy,\n"
-        "                                     and with --yes restart the chain from NODE's.\n"
-        "                                     CHAIN: a number, several (0,4,17), or all: every\n"
-        "                                     chain with no live replica. Also gives up lost\n"
-        "                                     records that give-up cannot. NODE `best`: each\n"
-        "                                     chain from its best copy, and none empty\n"
-        "  set-aside [CHAIN [NODE]]           list what returning replicas have set aside\n"
-        "  recover [CHAIN [NODE]]             write those objects to BUCKET-recovered\n"
-        "  discard CHAIN [NODE] --yes         delete set-aside copies that were recovered\n"
-        "  discard CHAIN --fragments --yes    then delete the fragments of their coded objects\n"
-        "  split-chains [--wait]              double the number of chains, to spread data over "
-        "more nodes\n"
-        "  scrub [NODE] [--wait]              verify all data on the nodes, and repair corruption\n"
-        "  damaged                            list corrupt objects by bucket, key and version\n"
-        "  give-up CHAIN --yes                give up the records that damaged lists as lost\n"
-        "  rekey [BUCKET] --key-file FILE     --yes: re-wrap all data keys with the first key;\n"
-        "                                     --dry-run: only count what needs each key;\n"
-        "                                     --unblock: accept writes under its old keys again\n"
-        "  set NAME NUMBER                    change a setting: replicas (1 to 7), write-floor (1 "
-        "to 7), rebalance,\n"
-        "                                     rebalance-roles, any-replica, tls-only (on or off), "
-        "delete-after and\n"
-        "                                     replace-after (seconds), features (a feature level; "
-        "cannot be undone),\n"
-        "                                     repair-rate (bytes per second and node; 0: no "
-        "limit),\n"
-        "                                     coding-rate (the same for erasure coding; 0: "
-        "default)\n"
-        "  key create ID [--grant BUCKET:RIGHT]...  create an S3 access key and print its secret\n"
-        "  key list | rotate ID | grant ID BUCKET:RIGHT... | revoke ID\n"
-        "  key set ID [--policy FILE] [--expires TIME] [--admin on|off]  change an access key\n"
-        "  key policy ID                      print the policy of an access key\n"
-        "  key explain ID ACTION [BUCKET[/KEY]]  say whether the key may do this, and why\n"
-        "  bucket-public BUCKET on|off        allow or forbid anonymous reads over S3\n"
-        "  bucket-quota [BUCKET [SIZE]] [--objects N]  set a bucket's quota (10GiB; none);\n"
-        "                                     without a limit: show its usage\n"
-        "  key quota [ID [SIZE]] [--objects N]  the same for all buckets that the access key owns\n"
-        "  bucket-owner BUCKET ID|none        set the access key whose quota the bucket counts "
-        "toward\n"
-        "  bucket-coding [BUCKET [K+M|off]]   erasure-code large objects as K data and M parity\n"
-        "                                     fragments (4+2); off: back to replicas; or show it\n"
-        "  backup FILE                        back up the masters' state, including secrets (- = "
-        "standard output)\n"
-        "  backup-show FILE                   describe a backup file, without secrets\n"
-        "  restore-confirm [KIND [BUCKET]]    show what a restore or rebuild has paused;\n"
-        "                                     --yes: put it in force\n"
-        "  restore-discard [KIND [BUCKET]]    the same, but --yes removes it.\n"
-        "                                     KIND: all, lifecycle, policy, public, acls or "
-        "schedules;\n"
-        "                                     for restore-confirm also keys and s3\n"
-        "RIGHT is read, write, owner or none; BUCKET may be * or end with *.\n"
-        "Exit status 3: no such master, node, chain or access key; 4: it exists already, or (key "
-        "explain) denied.\n",
+    .details = "Exit status 3: no such master, node, chain or access key; 4: it exists already.\n",
     .operands_min = 1,
     .operands_max = -1,
     .options = options,
     .option_count = sizeof options / sizeof options[0],
     .list_options = 1u << ADMIN_GRANT,
+    .operations = helps,
+    .operation_count = sizeof helps / sizeof helps[0],
     .run = run,
 };

@@ -15,15 +15,17 @@
 #include "tools/catena/cert/cert_replace.h"
 #include "tools/catena/cert/cert_revoke.h"
 #include "tools/catena/common/commands.h"
+#include "tools/catena/common/operation.h"
 #include "tools/catena/local_cluster/local_certificates.h"
 #include "tools/shared/json.h"
 
-enum { CERT_AUTHORITY, CERT_CLUSTER, CERT_DAYS, CERT_DIR, CERT_GRANT, CERT_TRUST, CERT_YES };
+enum { CERT_AUTHORITY, CERT_CLUSTER, CERT_DAYS, CERT_DIR, CERT_GRANT, CERT_TRUST };
 enum { DAY_S = 86400, DAYS_DEFAULT = 1825, DAYS_MAX = 36500, PATH_BYTES = 4096 };
 
 static const struct cli_option options[] = {
     {"authority", 0, "FILE",
-     "issue, renew: the authority's file (default: authority.pem, or that of catena up)"},
+     "issue, renew, replace-authority: the authority's file (default: authority.pem, or that of "
+     "catena up)"},
     {"cluster", 0, "UUID",
      "authority: UUID of the cluster; default: the cluster at CATENA_MASTERS, or a new UUID"},
     {"days", 0, "NUMBER", "issue, renew: validity in days (default 1825)"},
@@ -31,10 +33,11 @@ static const struct cli_option options[] = {
     {"grant", 0, "BUCKET:RIGHT[,...]",
      "issue, renew: restrict a client to reading, writing or owning these buckets, like an access "
      "key; default: owner of all buckets"},
-    {"trust", 0, "FILE", "issue, renew: also trust this authority, while one replaces the other"},
+    {"trust", 0, "FILE",
+     "issue, renew, replace-authority: also trust this authority, while one replaces the other"},
     {"yes", 0, NULL,
-     "revoke: do not ask before revoking a certificate that a server uses; replace-authority "
-     "finish: lock out whoever is not ready"},
+     "revoke: do not ask before revoking a certificate that a server uses\n"
+     "replace-authority: with finish, lock out whoever is not ready"},
 };
 
 static int64_t now_s(void)
@@ -352,24 +355,17 @@ static void run_show(struct cli *cli)
 static const struct action {
     const char *name;
     void (*run)(struct cli *cli);
-    unsigned taken; /* bits of its options */
 } actions[] = {
-    {"authority", run_authority, 1u << CERT_CLUSTER},
-    {"issue", run_issue,
-     1u << CERT_AUTHORITY | 1u << CERT_DAYS | 1u << CERT_DIR | 1u << CERT_GRANT | 1u << CERT_TRUST},
-    {"renew", run_renew,
-     1u << CERT_AUTHORITY | 1u << CERT_DAYS | 1u << CERT_GRANT | 1u << CERT_TRUST},
-    {"replace-authority", run_replace, 1u << CERT_AUTHORITY | 1u << CERT_TRUST | 1u << CERT_YES},
-    {"show", run_show, 0},
-    {"revoke", cert_revoke, 1u << CERT_YES},
-    {"revoked", cert_revoked, 0},
+    {"authority", run_authority},       {"issue", run_issue}, {"renew", run_renew},
+    {"replace-authority", run_replace}, {"show", run_show},   {"revoke", cert_revoke},
+    {"revoked", cert_revoked},
 };
 
 /* Who says how long an authority is valid must not believe that it ends then. */
 static void check_options(const struct cli *cli, const struct action *action)
 {
     for (size_t at = 0; at < sizeof options / sizeof options[0]; at++)
-        if (cli->values[at] != NULL && (action->taken >> at & 1u) == 0)
+        if (cli->values[at] != NULL && !operation_takes(operation_of(cli), &options[at]))
             cli_usage(cli, "cert %s takes no --%s", action->name, options[at].name);
 }
 
@@ -400,29 +396,43 @@ static void run(struct cli *cli)
     action->run(cli);
 }
 
+static const struct cli_operation helps[] = {
+    {"authority", "[FILE] [--cluster UUID]", "Make the cluster's authority (authority.pem).", ""},
+    {"issue",
+     "ROLE [NUMBER...] [--dir DIR] [--authority FILE] [--days NUMBER] [--grant BUCKET:RIGHT] "
+     "[--trust FILE]",
+     "Make certificates.\nROLE-NUMBER.pem has the certificate, its key and the authority's "
+     "certificate.\nROLE is master, node, gateway, operator or client; NUMBER is the --id of a "
+     "master or node.",
+     "node 1 2 3"},
+    {"renew", "FILE... [--authority FILE] [--days NUMBER] [--grant BUCKET:RIGHT] [--trust FILE]",
+     "Reissue certificates with new keys.\nProcesses reload them automatically.", "node-1.pem"},
+    {"show", "FILE...",
+     "Show the holder and the expiry of certificates.\nExit status 1: one has expired.",
+     "node-1.pem"},
+    {"revoke", "FILE|SERIAL... [--yes]",
+     "Revoke certificates, within two seconds.\nWarns if a server uses one, and asks first on a "
+     "terminal.",
+     "client-1.pem"},
+    {"revoked", "", "List the revoked certificates.", ""},
+    {"replace-authority", "[start|finish] [--yes] [--authority FILE] [--trust FILE]",
+     "Replace the authority of a cluster of catena server.\nAlone, it lists what is left to do. "
+     "With --authority and --trust, it lists who lacks a\ncertificate that was made with these "
+     "options. Exit status 9: this step is not complete.",
+     "start"},
+};
+
 const struct cli_command command_cert = {
     .name = "cert",
     .operands = "ACTION [ARGUMENT...]",
     .summary = "Create, renew and revoke the certificates of a cluster",
     .details =
-        "  authority [FILE]          make the cluster's authority (authority.pem)\n"
-        "  issue ROLE [NUMBER...]    make ROLE-NUMBER.pem: certificate, key and authority's\n"
-        "                            certificate in one file; ROLE is master, node, gateway,\n"
-        "                            operator or client, NUMBER the --id of a master or node\n"
-        "  renew FILE...             reissue with new keys; processes reload them automatically\n"
-        "  show FILE...              show holder and expiry; exit status 1: expired\n"
-        "  revoke FILE|SERIAL...     revoke; takes effect within two seconds;\n"
-        "                            warns if a server uses it, and asks first on a terminal\n"
-        "  revoked                   list the revoked certificates\n"
-        "  replace-authority [start|finish]\n"
-        "                            replace the authority of a cluster of catena server; alone,\n"
-        "                            list what is left to do; exit status 9: this step is not\n"
-        "                            complete. With --authority and --trust: list who lacks a\n"
-        "                            certificate that was made with these options\n\n"
         "Only renew replaces existing files. The files must be readable only by their owner.\n",
     .operands_min = 1,
     .operands_max = -1,
     .options = options,
     .option_count = sizeof options / sizeof options[0],
+    .operations = helps,
+    .operation_count = sizeof helps / sizeof helps[0],
     .run = run,
 };

@@ -64,7 +64,7 @@ static void run(struct cli *cli)
 const struct cli_command command_mount = {
     .name = "mount",
     .operands = "BUCKET[/PREFIX] DIR",
-    .summary = "Mount a bucket as a directory",
+    .summary = "Mount a bucket as a directory (beta)",
     .details =
         "Returns when it is mounted; `fusermount3 -u DIR` unmounts. What one host has closed,\n"
         "another sees at its next open. `" PROGRAM " --help` lists all options.\n"

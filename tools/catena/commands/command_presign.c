@@ -115,9 +115,15 @@ const struct cli_command command_presign = {
         "  catena presign photos/cat.jpg                      curl -o cat.jpg 'URL'\n"
         "  catena presign --put --expires 10m photos/new.jpg  curl -T new.jpg 'URL'\n"
         "To fetch from a snapshot, write BUCKET@NAME/KEY.\n"
-        "FILE is an AWS credentials file (~/.aws/credentials; AWS_PROFILE applies), or the output "
-        "of catena admin key\n"
-        "create. There is no option for the secret, because other users can read command lines.\n",
+        "The key is the first that is given of: --credentials, AWS_ACCESS_KEY_ID, and the profile "
+        "in\n"
+        "~/.aws that AWS_PROFILE or AWS_DEFAULT_PROFILE names. Otherwise it is the profile "
+        "`default`.\n"
+        "The region is --region, AWS_REGION, AWS_DEFAULT_REGION, that of the profile, or "
+        "us-east-1;\n"
+        "with --credentials or AWS_ACCESS_KEY_ID, only the profile of AWS_PROFILE counts.\n"
+        "FILE is an AWS credentials file, or the output of `catena admin key create`.\n"
+        "There is no option for the secret, because other users can read command lines.\n",
     .operands_min = 1,
     .operands_max = 1,
     .options = options,

@@ -38,7 +38,15 @@ struct cli_option {
     const char *name;  /* long form, without the dashes */
     char letter;       /* short form, 0 = none */
     const char *value; /* name of its value in --help; NULL: a flag */
-    const char *help;
+    const char *help;  /* for operations: a line "OPERATION, ...: meaning" for each meaning */
+};
+
+/* What --help says about one operation of a command that has several (operation.h). */
+struct cli_operation {
+    const char *name;    /* one or two words */
+    const char *usage;   /* its operands, and every option that it takes */
+    const char *help;    /* the first line is its summary */
+    const char *example; /* the arguments after its name */
 };
 
 enum { CLI_OPTIONS_MAX = 32 };
@@ -82,6 +90,8 @@ struct cli_command {
     const struct cli_option *options;
     size_t option_count;
     uint32_t list_options; /* bits: options that may be given often, joined with commas */
+    const struct cli_operation *operations;
+    size_t operation_count;
     void (*run)(struct cli *cli);
 };
 

@@ -9,7 +9,7 @@
 
 #define S3_OPTION_REGION                                                                           \
     {                                                                                              \
-        "region", 0, "NAME", "signing region; default: AWS_REGION, or us-east-1"                   \
+        "region", 0, "NAME", "signing region; default: AWS_REGION, the profile's, or us-east-1"    \
     }
 #define S3_OPTION_ACCESS_KEY                                                                       \
     {                                                                                              \
@@ -18,7 +18,8 @@
     }
 #define S3_OPTION_CREDENTIALS                                                                      \
     {                                                                                              \
-        "credentials", 0, "FILE", "file with the secret; default: AWS_SECRET_ACCESS_KEY"           \
+        "credentials", 0, "FILE",                                                                  \
+            "file with the secret; default: AWS_SECRET_ACCESS_KEY, or ~/.aws"                      \
     }
 #define S3_OPTION_PROFILE                                                                          \
     {                                                                                              \

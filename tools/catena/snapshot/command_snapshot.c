@@ -3,6 +3,7 @@
 
 #include "base/contract.h"
 #include "tools/catena/common/commands.h"
+#include "tools/catena/common/operation.h"
 #include "tools/catena/common/preview.h"
 #include "tools/catena/common/update.h"
 #include "tools/catena/snapshot/operations.h"
@@ -23,38 +24,24 @@ enum subject { SUBJECT_BUCKET, SUBJECT_BUCKET_OR_ALL, SUBJECT_SNAPSHOT, SUBJECT_
 
 static const struct operation {
     const char *name;
-    const char *usage; /* shows every option that it takes */
     enum subject subject;
     int arguments_min;
     int arguments_max;
     void (*run)(const struct snapshot_request *request);
 } operations[] = {
-    {"create", "[--lock UNTIL] BUCKET NAME", SUBJECT_SNAPSHOT, 0, 0, snapshot_create},
-    {"ls", "[BUCKET]", SUBJECT_BUCKET_OR_ALL, 0, 0, snapshot_list},
-    {"rm", "BUCKET NAME", SUBJECT_SNAPSHOT, 0, 0, snapshot_remove},
-    {"lock", "BUCKET NAME UNTIL", SUBJECT_SNAPSHOT, 1, 1, snapshot_lock},
-    {"diff", "BUCKET@NAME[/PATH] [BUCKET@OTHER]", SUBJECT_SNAPSHOT_TREE, 0, 1, snapshot_diff},
-    {"restore",
-     "[--dry-run] [--keep-new] [--no-undo] [--partial] [--fence TOKEN] BUCKET@NAME[/PATH]",
-     SUBJECT_SNAPSHOT_TREE, 0, 0, snapshot_restore},
-    {"schedule", "BUCKET [NAME --every PERIOD --keep N [--lock PERIOD]]", SUBJECT_BUCKET, 0, 1,
-     snapshot_schedule},
-    {"unschedule", "BUCKET NAME", SUBJECT_BUCKET, 1, 1, snapshot_unschedule},
+    {"create", SUBJECT_SNAPSHOT, 0, 0, snapshot_create},
+    {"ls", SUBJECT_BUCKET_OR_ALL, 0, 0, snapshot_list},
+    {"rm", SUBJECT_SNAPSHOT, 0, 0, snapshot_remove},
+    {"lock", SUBJECT_SNAPSHOT, 1, 1, snapshot_lock},
+    {"diff", SUBJECT_SNAPSHOT_TREE, 0, 1, snapshot_diff},
+    {"restore", SUBJECT_SNAPSHOT_TREE, 0, 0, snapshot_restore},
+    {"schedule", SUBJECT_BUCKET, 0, 1, snapshot_schedule},
+    {"unschedule", SUBJECT_BUCKET, 1, 1, snapshot_unschedule},
 };
 
 static _Noreturn void usage_error(const struct cli *cli, const struct operation *operation)
 {
-    cli_usage(cli, "usage: catena snapshot %s %s", operation->name, operation->usage);
-}
-
-static bool takes_option(const struct operation *operation, const char *name)
-{
-    for (const char *at = operation->usage; (at = strstr(at, "--")) != NULL;) {
-        at += strlen("--");
-        if (slice_equal(slice_of(at, strcspn(at, " ]")), slice_of_text(name)))
-            return true;
-    }
-    return false;
+    cli_usage(cli, "usage: catena snapshot %s %s", operation->name, operation_of(cli)->usage);
 }
 
 static bool is_of_snapshot(const struct operation *operation)
@@ -100,9 +87,9 @@ static void parse_subject(struct cli *cli, const struct operation *operation, co
 static void run_operation(struct cli *cli, const struct operation *operation)
 {
     for (size_t i = 0; i < cli->given_count; i++)
-        if (!takes_option(operation, cli->given[i].option->name))
+        if (!operation_takes(operation_of(cli), cli->given[i].option))
             cli_usage(cli, "--%s is not an option of catena snapshot %s %s",
-                      cli->given[i].option->name, operation->name, operation->usage);
+                      cli->given[i].option->name, operation->name, operation_of(cli)->usage);
     int next = 1;
     char *text = take_subject(cli, operation, &next);
     int arguments = cli->operand_count - next;
@@ -129,28 +116,42 @@ static void run(struct cli *cli)
               cli->operands[0]);
 }
 
+static const struct cli_operation helps[] = {
+    {"create", "[--lock UNTIL] BUCKET NAME",
+     "Save the bucket's state at one instant.\nUNTIL is a period or a date: 30d, 7y or 2040-01-31.",
+     "photos before-cleanup"},
+    {"ls", "[BUCKET]", "List snapshots, oldest first.", "photos"},
+    {"rm", "BUCKET NAME", "Delete a snapshot.", "photos before-cleanup"},
+    {"lock", "BUCKET NAME UNTIL",
+     "Forbid the deletion of a snapshot.\nUNTIL is a period or a date: 30d, 7y or 2040-01-31.",
+     "photos year-end 7y"},
+    {"diff", "BUCKET@NAME[/PATH] [BUCKET@OTHER]",
+     "List the keys that have changed since a snapshot.", "photos@before-cleanup"},
+    {"restore",
+     "[--dry-run] [--keep-new] [--no-undo] [--partial] [--fence TOKEN] BUCKET@NAME[/PATH]",
+     "Make the bucket or PATH match a snapshot.\nIt first saves the current state as a snapshot "
+     "named undo-DATE-TIME, and never\noverwrites what is written after that. If it is "
+     "interrupted, run it again.",
+     "--dry-run photos@before-cleanup/2024"},
+    {"schedule", "BUCKET [NAME --every PERIOD --keep N [--lock PERIOD]]",
+     "List a bucket's schedules, or set one.", "photos daily --every 1d --keep 30"},
+    {"unschedule", "BUCKET NAME", "Remove a schedule, but not its snapshots.", "photos daily"},
+};
+
 const struct cli_command command_snapshot = {
     .name = "snapshot",
     .operands = "OPERATION [ARGUMENT...]",
     .summary = "Create, compare, restore and schedule snapshots of a bucket",
     .details =
-        "  create BUCKET NAME                      save the bucket's state at one instant\n"
-        "  ls [BUCKET]                             list snapshots, oldest first\n"
-        "  rm BUCKET NAME                          delete a snapshot\n"
-        "  lock BUCKET NAME UNTIL                  forbid its deletion: 30d, 7y or 2040-01-31\n"
-        "  diff BUCKET@NAME[/PATH] [BUCKET@OTHER]  list the keys that have changed since\n"
-        "  restore BUCKET@NAME[/PATH]              make the bucket or PATH match the snapshot\n"
-        "  schedule BUCKET [NAME]                  list schedules, or set one (--every, --keep)\n"
-        "  unschedule BUCKET NAME                  remove a schedule, but not its snapshots\n"
         "Read a snapshot as BUCKET@NAME in ls, stat, cat, get, tail, du, cp, sync, mirror and "
         "mount.\n"
-        "A restore first saves the current state as a snapshot named undo-DATE-TIME, and never\n"
-        "overwrites what is written after that. If it is interrupted, run it again.\n"
         "Exit status 3: no such snapshot; 4: the name is in use, or a key changed during the\n"
         "restore; 8: the snapshot has lost data; 10: the snapshot is locked.\n",
     .operands_min = 1,
     .operands_max = -1,
     .options = options,
     .option_count = ARRAY_COUNT(options),
+    .operations = helps,
+    .operation_count = ARRAY_COUNT(helps),
     .run = run,
 };
