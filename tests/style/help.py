@@ -71,6 +71,13 @@ class Help(unittest.TestCase):
         self.assertEqual(options(help_of("admin split-chains"))["--wait"], "wait until the split is done")
         self.assertEqual(options(help_of("admin key set"))["--admin"], "whether the key may use the admin API")
 
+    def test_a_dry_run_that_does_not_exist_is_refused(self):
+        for name in listed(help_of("admin")):
+            if "--dry-run" not in options(help_of("admin", name)):
+                done = subprocess.run([CATENA, "admin", *name.split(), "--dry-run"], env={}, capture_output=True, text=True, check=False)
+                self.assertEqual(done.returncode, 2, name)
+                self.assertIn("has no --dry-run", done.stderr)
+
     def test_further_arguments_do_not_matter(self):
         self.assertEqual(help_of("admin scrub 3 --wait"), help_of("admin scrub"))
         self.assertEqual(help_of("help admin key create app"), help_of("admin key create"))

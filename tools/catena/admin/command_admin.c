@@ -20,6 +20,7 @@
 #include "tools/catena/admin/node_set.h"
 #include "tools/catena/admin/stop.h"
 #include "tools/catena/common/commands.h"
+#include "tools/catena/common/operation.h"
 #include "tools/shared/cluster_view.h"
 #include "tools/shared/drain_view.h"
 #include "tools/shared/host_change.h"
@@ -469,8 +470,19 @@ static const struct {
     {"restore-discard", 3, admin_restore_run},
 };
 
+/* Other options that do not apply are ignored, but this one promises that nothing changes. */
+static void refuse_false_dry_run(struct cli *cli)
+{
+    const struct cli_operation *operation = operation_of(cli);
+    const struct cli_option dry_run = {.name = "dry-run"};
+    if (cli_value(cli, dry_run.name) != NULL && operation != NULL &&
+        !operation_takes(operation, &dry_run))
+        cli_usage(cli, "admin %s has no --dry-run; nothing was changed", operation->name);
+}
+
 static void run(struct cli *cli)
 {
+    refuse_false_dry_run(cli);
     for (size_t i = 0; i < sizeof operations / sizeof operations[0]; i++) {
         if (strcmp(operations[i].name, cli->operands[0]) != 0)
             continue;
