@@ -182,6 +182,51 @@ class Elsewhere(Case):
                 self.assertEqual([(fresh / d).stat().st_mode for d in ("job", "job/sub")], [0o40700, 0o40750])
             run("rm", "-r", self.there / "moved")
 
+    def assert_private_or_gone(self, top):
+        for name, mode in ((f"{top}/", 0o40700), (f"{top}/sub/", 0o40750)):
+            if left := keys(self.bucket, name):
+                self.assertEqual(left[0], name)
+                self.assertEqual((self.there / name).stat().st_mode, mode)
+
+    def make_private(self, top):
+        (self.there / top).mkdir(0o700)
+        (self.there / top / "sub").mkdir(0o750)
+
+    def test_names_made_before_the_host_notices_stay_private(self):
+        put(self.bucket, "outside")
+        makers = {
+            "file": lambda at: os.close(os.open("new", os.O_CREAT | os.O_WRONLY, dir_fd=at)),
+            "exclusive": lambda at: os.close(os.open("new", os.O_CREAT | os.O_EXCL | os.O_WRONLY, dir_fd=at)),
+            "directory": lambda at: os.mkdir("new", dir_fd=at),
+            "renamed": lambda at: os.rename(self.here / "outside", "new", dst_dir_fd=at),
+            "removed": lambda at: os.symlink("target", "new", dir_fd=at),
+        }
+        for top, make in makers.items():
+            with self.subTest(top):
+                self.make_private(top)
+                directory = self.enter(f"{top}/sub")
+                if top == "removed":
+                    run("rm", "-r", self.there / top)
+                else:
+                    os.rename(self.there / top, self.there / f"{top}-moved")
+                try:
+                    make(directory)
+                except OSError as error:
+                    self.assertEqual(error.errno, errno.ESTALE)
+                self.assert_private_or_gone(top)
+
+    def test_busy_writer_keeps_its_directories_private(self):
+        script = "for j in $(seq 40); do echo x >f$j && echo f$j; done"
+        for top, inside in (("one", "one"), ("two", "two"), ("three", "three")):
+            self.make_private(top)
+            with subprocess.Popen(["sh", "-c", script], cwd=self.here / inside, stdout=subprocess.PIPE) as writer:
+                written = writer.stdout.readline()
+                os.rename(self.there / top, self.there / f"{top}-moved")
+                written += writer.stdout.read()
+            self.assert_private_or_gone(top)
+            stored = {key.rpartition("/")[2] for key in keys(self.bucket, top)}
+            self.assertLessEqual(set(written.decode().split()), stored)
+
     def test_directory_that_loses_only_its_marker_stays(self):
         directory = self.enter("job")
         s3.request("DELETE", self.bucket, "job/")

@@ -17,6 +17,8 @@ static int put_empty(struct fs *fs, struct inode *inode, struct store_put *put)
     fs_enter(fs);
     if (error != 0)
         return error;
+    if (!inode->stored.exists)
+        fs_guard_directory(fs, inode->parent);
     inode->file = *put->file;
     object_release(&inode->stored);
     inode->stored = made;

@@ -83,6 +83,8 @@ static int try_store(struct fs *fs, struct inode *inode, struct attempt attempt)
     }
     if (error != 0)
         return error;
+    if (!inode->stored.exists)
+        fs_guard_directory(fs, inode->parent);
     inode->checked_us = asked_us;
     if (is_append)
         note_append(inode, attempt.size, &made);

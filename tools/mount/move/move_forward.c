@@ -2,7 +2,6 @@
 #include <time.h>
 
 #include "base/system/clock.h"
-#include "base/system/host.h"
 #include "tools/mount/move/move_internal.h"
 
 /* A head may hear late of a deletion on another chain, and other writers may free room again. */
@@ -134,35 +133,29 @@ static int forward_files(struct forward *forward)
     }
 }
 
-/* The files that stay are in a new directory, which has to be as private as the old one was. */
-static int renew_marker(const struct move *move)
+/* Files that stay need an equally private directory. For the second look, see D262. */
+static int delete_marker(struct store *store, struct slice key, const struct object *marker)
 {
-    struct slice key = path_slice(&move->journal.from);
-    struct object old = {0};
-    struct object made = {0};
-    int error = store_stat(move->store, key, &old);
-    struct file_meta file = move_meta_of(key, &old);
-    file.identity = random_seed();
-    file.origin = 0;
-    struct store_put put = {.key = key,
-                            .replaces = move->journal.source,
-                            .file = &file,
-                            .old_meta = buf_slice(old.meta),
-                            .is_move = true};
+    int error = store_renew_marker(store, key, marker, marker->version);
     if (error == 0)
-        error = store_put(move->store, &put, &made);
-    object_release(&old);
-    object_release(&made);
-    return error;
+        error = move_delete_version(store, key, marker->version);
+    if (error == 0)
+        error = store_renew_marker(store, key, marker, (struct catena_version){0});
+    return error == ENOTEMPTY ? 0 : error;
 }
 
 int move_forward(struct move *move)
 {
     struct forward forward = {.move = move};
+    struct slice key = path_slice(&move->journal.from);
+    struct object marker = {0};
     int error = forward_files(&forward);
-    if (error != 0 && error != EALREADY)
-        return error;
-    if (forward.has_left_files && renew_marker(move) == 0)
-        return 0;
-    return move_delete_version(move->store, path_slice(&move->journal.from), move->journal.source);
+    if (error == 0 || error == EALREADY)
+        error = store_stat(move->store, key, &marker);
+    if (error == 0 && version_equal(marker.version, move->journal.source))
+        error = forward.has_left_files || store_is_guard(move->store, key, &marker)
+                    ? delete_marker(move->store, key, &marker)
+                    : move_delete_version(move->store, key, marker.version);
+    object_release(&marker);
+    return error;
 }

@@ -72,6 +72,8 @@ int op_names_make(struct request *request, struct place place, mode_t mode, cons
         place.parent->complete_until_us = 0;
         return error;
     }
+    if (content != NULL)
+        fs_guard_directory(fs, place.parent);
     struct inode *inode = fs_add(fs, place.parent, place.name, S_ISDIR(mode), &object, asked_us);
     inode->file = file;
     inode->number = file.identity;
@@ -264,6 +266,7 @@ static int rename_claimed(struct request *request, const struct place places[2],
         places[1].parent->complete_until_us = 0;
         return error;
     }
+    fs_guard_directory(fs, places[1].parent);
     after_removal(fs, request_child(request, places[1]));
     inode_rename(&fs->inodes, source, places[1].parent, places[1].name);
     fs_unref(fs, places[0].parent, 1);

@@ -93,6 +93,8 @@ static struct file_meta read_meta(const struct fs *fs, const struct inode *inode
 
 static void take(struct inode *inode, const struct object *object, const struct file_meta *file)
 {
+    if (object->exists && S_ISDIR(file->mode))
+        object_assign(&inode->last_marker, object);
     object_assign(&inode->stored, object);
     inode->file = *file;
     inode->has_marker = object->exists;
@@ -118,6 +120,7 @@ void fs_init(struct fs *fs, const struct path *top)
     list_init(&fs->locks);
     list_init(&fs->unsaved);
     inodes_init(&fs->inodes, top);
+    fs->store.defaults = fs->defaults;
     fs->mounted_ms = clock_wall_ms();
     take_first(fs, fs->inodes.root, true, &(struct object){0});
 }
@@ -265,6 +268,28 @@ int fs_confirm_directory(struct fs *fs, struct inode *directory)
     return error;
 }
 
+/* Who deletes a guard lists its directory afterwards, so one of the two sees what the other did.
+ * A guard that is still there will go before those above it, which therefore need no look. */
+void fs_guard_directory(struct fs *fs, const struct inode *directory)
+{
+    for (bool is_done = false; !is_done && directory != NULL; directory = directory->parent) {
+        struct path key;
+        struct object guard = {0};
+        struct object now = {0};
+        (void)inode_path(&fs->inodes, directory, &key); /* it may have become stale meanwhile */
+        if (!path_marker(&key, &key) ||
+            !store_is_guard(&fs->store, path_slice(&key), &directory->last_marker))
+            continue;
+        object_assign(&guard, &directory->last_marker);
+        fs_leave(fs);
+        is_done = store_stat(&fs->store, path_slice(&key), &now) != 0 || now.exists ||
+                  store_renew_marker(&fs->store, path_slice(&key), &guard, now.version) == 0;
+        fs_enter(fs);
+        object_release(&guard);
+        object_release(&now);
+    }
+}
+
 int fs_refresh(struct fs *fs, struct inode *inode)
 {
     struct path key;
@@ -349,7 +374,7 @@ int fs_keep_directory(struct fs *fs, struct inode *directory)
     if (directory->has_marker || directory == fs->inodes.root || !fs_key(fs, directory, &key))
         return 0;
     file.identity = random_seed(); /* it had that of its name, which a later one will have too */
-    struct buf *meta = buf_ref(directory->stored.meta); /* of a marker that another host took */
+    struct buf *meta = buf_ref(directory->last_marker.meta); /* another host may have taken it */
     struct store_put put = {
         .key = path_slice(&key), .file = &file, .old_meta = buf_slice(meta), .is_move = true};
     fs_leave(fs);
@@ -357,6 +382,8 @@ int fs_keep_directory(struct fs *fs, struct inode *directory)
     fs_enter(fs);
     object_release(&made);
     buf_unref(meta);
+    if (error == 0)
+        fs_guard_directory(fs, directory->parent);
     directory->has_marker = error == 0 || error == STORE_CONFLICT;
     return directory->has_marker ? 0 : error;
 }

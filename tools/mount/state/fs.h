@@ -76,6 +76,8 @@ int fs_freshen(struct fs *fs, struct inode *inode);
 /* Before a new object is put into the directory, with a claim on that object's path. ESTALE:
  * another host has renamed or removed the directory. Waits, unless it is trusted. */
 int fs_confirm_directory(struct fs *fs, struct inode *directory);
+/* After that put: brings back the guards (store.h) that another host has deleted. May wait. */
+void fs_guard_directory(struct fs *fs, const struct inode *directory);
 /* Makes the kernel ask again for attributes that have changed. Not for an inode whose attributes
  * are about to be sent: the kernel would take that answer for an old one. Waits. */
 void fs_tell_kernel(struct fs *fs, struct inode *inode);

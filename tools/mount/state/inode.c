@@ -70,6 +70,7 @@ void inode_free(struct inodes *inodes, struct inode *inode)
     inode_unlink(inodes, inode, INODE_UNLINKED);
     (void)map_remove(&inodes->by_id, inode->id);
     object_release(&inode->stored);
+    object_release(&inode->last_marker);
     buf_unref(inode->placeholder_key);
     mem_free(inode->name);
     mem_free(inode);

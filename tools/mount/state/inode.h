@@ -70,6 +70,7 @@ struct inode {
 
     /* Directories. */
     bool has_marker;
+    struct object last_marker;  /* stays when another host deletes it */
     uint64_t changed_us;        /* a listing that was asked for earlier is out of date */
     uint64_t complete_until_us; /* all its names are inodes (write-behind only) */
 };

@@ -11,6 +11,7 @@
 #include "base/object_meta.h"
 #include "base/sealed.h"
 #include "base/system/clock.h"
+#include "base/system/host.h"
 #include "base/text.h"
 #include "tools/mount/rules/content_guess.h"
 #include "tools/shared/escape.h"
@@ -152,6 +153,37 @@ int store_find_directory(struct store *store, const struct path *path,
     }
     catena_list_release(&list);
     return error;
+}
+
+bool store_is_guard(const struct store *store, struct slice key, const struct object *object)
+{
+    struct file_meta own = file_meta_read(key, object, true, &store->defaults);
+    struct file_meta plain = file_meta_read(key, &(struct object){0}, true, &store->defaults);
+    return key.length > 0 && key.data[key.length - 1] == '/' &&
+           (own.mode != plain.mode || own.uid != plain.uid || own.gid != plain.gid);
+}
+
+int store_renew_marker(struct store *store, struct slice key, const struct object *marker,
+                       struct catena_version replaces)
+{
+    struct catena_list list = {0};
+    struct object made = {0};
+    char quoted[512];
+    int error = store_list(store, key, key, NULL, 1, &list);
+    bool is_empty = list.count == 0;
+    catena_list_release(&list);
+    if (error != 0 || is_empty)
+        return error;
+    struct file_meta file = file_meta_read(key, marker, true, &store->defaults);
+    file.identity = random_seed();
+    file.origin = 0;
+    struct store_put put = {.key = key, .replaces = replaces, .file = &file, .is_move = true};
+    put.old_meta = buf_slice(marker->meta);
+    error = store_put(store, &put, &made);
+    object_release(&made);
+    if (error == 0)
+        log_warning("directory_kept", "directory=%s", log_quote(key, quoted, sizeof quoted));
+    return error == 0 || error == STORE_CONFLICT ? ENOTEMPTY : error;
 }
 
 /* Keys that begin with "a" are in this order: "a", such as "a.c", "a/", "a/b", such as "ab".

@@ -30,6 +30,7 @@ struct store {
     struct catena_client *client;
     const char *bucket;
     uint32_t timeout_ms;
+    struct file_defaults defaults;
     bool guesses_content_type; /* content_guess.h */
     atomic_bool is_unreachable;
     atomic_uint_fast64_t logged_us;
@@ -56,6 +57,12 @@ struct store_directory {
 };
 int store_find_directory(struct store *store, const struct path *path,
                          struct store_directory *ret_directory);
+/* A guard is a marker without which its directory would have another mode or owner. */
+bool store_is_guard(const struct store *store, struct slice key, const struct object *object);
+/* ENOTEMPTY: there are keys below the marker's. A new directory with the marker's attributes has
+ * then replaced that version (zeros: no object), unless another host was faster (D262). */
+int store_renew_marker(struct store *store, struct slice key, const struct object *marker,
+                       struct catena_version replaces);
 /* What a name stands for: the marker, if any, of a directory, which hides an object of that name;
  * or else that object, if any. Mostly in one round trip. */
 int store_find(struct store *store, const struct path *path, bool *ret_is_directory,
