@@ -62,6 +62,7 @@ void cm_op_status(struct cm_core *core, uint64_t conn, const struct wire_admin *
         cm_quotas_status(core, message);
         cm_start_status(core, message);
         add_notice(core, message, cm_time_print_notice);
+        cm_layout_status(core, message); /* before the hosts' notices, which can leave no room */
         cm_host_reports_add_notices(core, message);
         cm_master_stores_status(core, message);
         add_notice(core, message, cm_unreached_print_notice);
@@ -69,7 +70,6 @@ void cm_op_status(struct cm_core *core, uint64_t conn, const struct wire_admin *
         add_notice(core, message, cm_donors_print_notices);
         add_notice(core, message, cm_rescue_print_notice);
         cm_lost_fragments_status(core, message);
-        cm_layout_status(core, message);
         cm_durability_status(core, message);
         reply->time_ms = core->time.running_ms;
         reply->clock_ms = core->time.clocks.low_ms;

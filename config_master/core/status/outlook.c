@@ -351,6 +351,8 @@ static void explain_wait(struct cm_core *core, const struct plan_row *row,
         trouble->until_ms = (wait->until_us - core->now_us) / 1000 + 1;
         trouble->next = cm_message_format(
             message, "%s %s awaited; then the chain re-replicates to node %u", who, are, next);
+        if (next == wait->awaited[0]) /* it may be starting, so nobody else is chosen yet */
+            trouble->next = cm_message_format(message, "%s is awaited, as it may be starting", who);
         trouble->advice = cm_message_format(
             message, "start %s; if it is gone permanently: catena admin node-remove %u", who,
             wait->awaited[0]);

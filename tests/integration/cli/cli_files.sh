@@ -360,6 +360,10 @@ is 1 grep -c "overrides --exclude 'secret.*secret.jpg" "$work/stderr"
 is 'a.jpg secret.jpg' keys_in box/loose
 ok cp --include '*.jpg' --exclude 'secret*' loose/*.jpg catena:box/loose/
 is 1 grep -c "overrides --exclude 'secret.*secret.jpg" "$work/stderr"
+is 1 grep -c "exclude first.* end with --exclude '\*'" "$work/stderr"
+fill loose b.txt
+ok cp -r --exclude 'secret*' --include '*.jpg' --exclude '*' loose catena:box/advised
+is a.jpg keys_in box/advised
 refused 2 'names nothing' "$catena" sync --exclude '' site catena:box/site
 refused 2 'write "/gone"' "$catena" sync -n --delete --exclude "$PWD/pictures/gone" catena:box/site "$PWD/pictures/"
 

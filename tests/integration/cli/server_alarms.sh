@@ -25,6 +25,7 @@ case_https_alarms() {
     openssl genpkey -algorithm EC -pkeyopt ec_paramgen_curve:P-256 -out s3.key || die "no key"
     certify -2000 -1
     CATENA_GATEWAY_OPTIONS="tls-cert=$PWD/s3.pem tls-key=$PWD/s3.key" serve d
+    until_true 30 "the warning" grep -q 'event=https_certificate .* expired on' log
     until_true 30 "the alarm" has_alarm 'HTTPS certificate of the gateway on .* expired on'
     catena status --check >/dev/null
     is 9 $?
@@ -67,6 +68,19 @@ case_replaced_while_running() {
     check_files && stop server
 }
 
+# A drained disk that is no longer listed is not reported as lost.
+case_drained_disk() {
+    disk a && disk b && disk c && disk d
+    serve a b c d && await replicated
+    must catena admin node-drain 104 --wait
+    stop server && serve a b c
+    until_true 60 "the node is gone" status_is '[.nodes[].id] == [101, 102, 103]'
+    until_true 30 "the log says so" grep -q 'event=lost_node_removed node=104' log
+    stop server
+    must test -s a/host/disks
+    is "" "$(grep -l node_replaced {a,b,c}/host/disks)"
+}
+
 case_markers() {
     local override
     disk shelf && mkdir a && mount --bind shelf a
@@ -89,8 +103,18 @@ case_markers() {
     must eval "$override"
     serve a/data && stop server
 
-    say "without a place for markers, the server starts"
+    say "the cluster on the bare mount point does not end the guard"
+    mount --bind shelf a
+    serve a/data && check_files && stop server
+    umount a
+    is 0 "$(grep -c event=disk_not_mounted log)"
+    serve a/data && stop server
+    must grep 'event=disk_not_mounted marker=.*/mount-' log
     rm -r a/data
+    refused 1 '/a is not mounted' catena server a/data
+
+    say "without a place for markers, the server starts"
+    rm -rf a/data
     mount --bind shelf a
     HOME=$PWD/absent serve a/data && stop server
     must test ! -e absent

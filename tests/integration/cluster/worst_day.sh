@@ -21,6 +21,9 @@ start_on b 3 4
 until_true 20 "four nodes are there" status_is '[.nodes[] | select(.state == "alive")] | length == 4'
 must "$catena" admin init --chains 4 --replicas 2
 healthy
+refused 2 'nothing was done' "$catena" admin chain-restart-from all best
+refused 3 'no node 999' "$catena" admin chain-restart-from all 999 --yes
+refused 2 'suffix takes' "$catena" admin recover --suffix=/A_
 must "$catena" admin set rebalance off
 on_three=$(status_is '[.chains[].members[] | select(.node == 3)] | length')
 for bucket in data history; do must "$catena" mb "$bucket"; done
@@ -82,6 +85,7 @@ say "copying back keeps what was written before and after the recovery"
 for key in data/{late,new-late} history/deleted-late; do put "$key" newer; done
 must "$catena" rm data/deleted-late history/deleted-late
 for key in old/1 by-hand; do put "data-recovered/$key" "by hand"; done
+refused 2 'old is a local path' "$catena" cp -r --recovered "$work/old" catena:data/
 refused 2 'needs -r' "$catena" cp --recovered catena:data-recovered/early catena:data/early
 must "$catena" cp -r --recovered --dry-run catena:data-recovered/ catena:data/
 has data/replaced before

@@ -15,7 +15,7 @@
 #include "tools/catena/common/versions.h"
 #include "tools/shared/cluster_view.h"
 
-enum { LOOK_MS = 200, SPACE_LAG_MS = 5000 };
+enum { LOOK_MS = 200, SPACE_LAG_MS = 5000, SUFFIX_MAX = 32 /* as in catena_admin_recover() */ };
 /* What a recovery leaves free, for the node's reserve and for clients: 5 % of a disk, or 1 GiB. */
 enum { MARGIN_PARTS = 20, MARGIN_BYTES_MAX = 1 << 30 };
 
@@ -114,6 +114,13 @@ static bool is_any_under_way(const struct catena_copies *copies)
 static bool get_ready(struct cli *cli, struct catena_copies *ret_copies)
 {
     uint32_t timeout_ms = cli->timeout_ms != 0 ? cli->timeout_ms : CLI_TIMEOUT_DEFAULT_MS;
+    const char *suffix = cli_value(cli, "suffix");
+    if (suffix != NULL &&
+        (suffix[0] == '\0' || strlen(suffix) > SUFFIX_MAX || suffix[strlen(suffix) - 1] == '-' ||
+         suffix[strspn(suffix, "abcdefghijklmnopqrstuvwxyz0123456789-")] != '\0'))
+        cli_usage(
+            cli, "--suffix takes 1 to %d of the characters a-z, 0-9 and -, and does not end with -",
+            SUFFIX_MAX);
     bool has_others = get_chosen(cli, ret_copies);
     for (uint64_t ms = 0; ms < timeout_ms && is_any_under_way(ret_copies); ms += LOOK_MS) {
         (void)poll(NULL, 0, LOOK_MS);
@@ -311,7 +318,7 @@ static void print_total(struct recovery *recovery, const struct catena_copies *c
     } else if (copies->count == 0) {
         cli_note(recovery->cli, "%s", nothing_found(copies));
     } else if (!recovery->cli->is_quiet) {
-        (void)printf("%s %" PRIu64 " objects, %s; %" PRIu64 " needed no recovery\n",
+        (void)printf("%s %" PRIu64 " objects, %s; %" PRIu64 " more were duplicates or not lost\n",
                      recovery->is_dry_run ? "would recover" : "recovered", total->recovered,
                      show_bytes(total->bytes, size), total->skipped);
     }

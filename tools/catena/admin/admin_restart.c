@@ -394,6 +394,12 @@ static void run(struct restart *restart)
         cli_usage(cli, "admin chain-restart-from: the node id is missing%s",
                   gives_up_records(restart) ? ", which giving up records needs"
                                             : "; `best` takes each chain's best copy");
+    if (restart->chosen_count == 0 && restart->node != 0 && cli_value(cli, "yes") != NULL &&
+        view_node(restart->cluster, restart->node) == NULL)
+        cli_fatal(cli, CLI_NOT_FOUND, "admin chain-restart-from: there is no node %" PRIu32,
+                  restart->node);
+    if (cli_value(cli, "yes") == NULL && restart->chosen_count == 0)
+        cli_usage(cli, "admin chain-restart-from: nothing was done; to check only, use --dry-run");
     if (cli_value(cli, "yes") == NULL && gives_up_records(restart))
         cli_usage(cli,
                   "admin chain-restart-from gives up the records that node %" PRIu32

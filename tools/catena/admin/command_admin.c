@@ -511,7 +511,7 @@ static const struct cli_operation helps[] = {
     {"stop", "", "Quiesce every chain before a shutdown of the cluster.", ""},
     {"start", "", "Resume after a stop, with the nodes that are up.", ""},
     {"chain-restart-from", "CHAIN [NODE|best] [--dry-run] [--yes]",
-     "Restart a chain whose replicas are all lost (beta).\nShows each live node's copy, and with "
+     "Restart a chain whose replicas are all lost.\nShows each live node's copy, and with "
      "--yes restarts the chain from that of NODE.\nWith `best`, each chain restarts from its best "
      "copy, and none restarts empty.\nCHAIN is a number, several (0,4,17), or all: every chain "
      "with no live replica.\nIt also gives up lost records that give-up cannot.",

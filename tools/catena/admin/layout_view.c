@@ -23,6 +23,12 @@ static void print_hosts(const struct catena_cluster *cluster)
         cluster->features < FEATURES_HOSTS)
         (void)printf("; they are spread from feature level %u on", FEATURES_HOSTS);
     (void)printf("\n");
+    if (counts[CATENA_EXPOSURE_SHARED_HOST] > 0 && cluster->features >= FEATURES_HOSTS &&
+        cluster->host_count >= cluster->chains[0].replicas && cluster->moves.is_on &&
+        cluster->moves.under_way + cluster->moves.left == 0)
+        (void)printf(
+            "advice   they move only to a running node that stays within 85 %% of its space: "
+            "if a host has no such node, add a disk to it, or delete objects\n");
 }
 
 void view_print_layout(const struct catena_cluster *cluster)

@@ -137,10 +137,12 @@ static void check(struct command *command)
         name_parse(cli, command->target, false, &name);
     cli_check(cli, condition_parse(cli, cli->values[CP_IF_NONE_MATCH], NULL, &command->op));
     command->options.is_recovered = cli_value(cli, "recovered") != NULL;
+    if (command->options.is_recovered && !name_is_marked(command->sources[0]))
+        cli_usage(cli, "--recovered copies from catena:BUCKET-recovered/, but %s is a local path",
+                  command->sources[0]);
     if (command->options.is_recovered &&
         (!command->is_recursive || command->source_count > 1 ||
-         cli->values[CP_IF_NONE_MATCH] != NULL || !name_is_marked(command->sources[0]) ||
-         !name_is_marked(command->target)))
+         cli->values[CP_IF_NONE_MATCH] != NULL || !name_is_marked(command->target)))
         cli_usage(
             cli,
             "--recovered needs -r, one source and a target in the cluster, and no --if-none-match");

@@ -231,7 +231,8 @@ void copy_check_rules(struct copy *copy, const char *path)
     progress_clear(&copy->pool.progress);
     cli_warn(copy->cli,
              "--include '%s' overrides --exclude '%s', so %s and the like are not left out; to "
-             "leave them out, give that --exclude first",
+             "leave them out, give that --exclude first. To copy only what is included, also end "
+             "with --exclude '*'",
              found.include, found.exclude, path);
 }
 

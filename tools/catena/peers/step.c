@@ -234,7 +234,8 @@ static void remove_replaced_nodes(struct peers *peers, struct catena_client *cli
         const struct catena_node *node = &facts->view->nodes[i];
         if (!membership_is_replaced(facts, node))
             continue;
-        peers->options->note_replacement(peers->options->context, node->node, false);
+        if (view_drain(facts->view, node->node) == NULL) /* nobody misses a drained disk */
+            peers->options->note_replacement(peers->options->context, node->node, false);
         if (catena_admin_node_remove(client, node->node) == CATENA_OK)
             log_info("lost_node_removed", "node=%u", node->node);
         else

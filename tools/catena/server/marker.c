@@ -4,6 +4,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/daemon/log.h"
 #include "base/hash.h"
 #include "base/system/file.h"
 #include "base/system/home.h"
@@ -33,6 +34,16 @@ void marker_store(const char *directory)
     struct mount mount;
     if (!find(directory, folder, path) || !mount_find(directory, &mount))
         return;
+    struct text gone = {0};
+    marker_check(directory, &gone);
+    if (gone.length > 0) {
+        log_warning("disk_not_mounted",
+                    "marker=%s text=\"this may be another cluster, on a bare mount point: mount "
+                    "the disk, or delete the marker if the data has moved\"",
+                    log_quote(slice_of_text(path), text, sizeof text));
+        text_release(&gone);
+        return;
+    }
     if (strcmp(mount.point, "/") == 0) {
         (void)unlink(path);
         return;

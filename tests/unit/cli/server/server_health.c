@@ -6,6 +6,7 @@
 #include "base/features.h"
 #include "tests/unit/base/suite.h"
 #include "tools/catena/admin/health_view.h"
+#include "tools/catena/admin/layout_view.h"
 #include "tools/catena/server/server.h"
 #include "tools/shared/cluster_view.h"
 
@@ -349,7 +350,38 @@ START_TEST(health_line_names_chains_that_are_down_beside_unreadable_objects)
 }
 END_TEST
 
-SUITE_MAIN("server_health", health_line_names_chains_that_are_down_beside_unreadable_objects,
+static bool advises_space(void)
+{
+    char printed[1024] = "";
+    FILE *terminal = stdout;
+    stdout = fmemopen(printed, sizeof printed - 1, "w");
+    view_print_layout(&view);
+    (void)fclose(stdout);
+    stdout = terminal;
+    return strstr(printed, "within 85 %") != NULL;
+}
+
+START_TEST(status_says_why_replicas_keep_sharing_a_host)
+{
+    enum catena_exposure exposures[2] = {CATENA_EXPOSURE_NONE, CATENA_EXPOSURE_NONE};
+    make_healthy();
+    view.exposures = exposures;
+    view.features = FEATURES_HOSTS;
+    view.host_count = 3;
+    view.moves.is_on = true;
+    ck_assert(!advises_space());
+    exposures[1] = CATENA_EXPOSURE_SHARED_HOST;
+    ck_assert(advises_space());
+    view.moves.left = 1;
+    ck_assert(!advises_space());
+    view.moves.left = 0;
+    view.host_count = 2;
+    ck_assert(!advises_space());
+}
+END_TEST
+
+SUITE_MAIN("server_health", status_says_why_replicas_keep_sharing_a_host,
+           health_line_names_chains_that_are_down_beside_unreadable_objects,
            quiesced_chain_is_unhealthy_only_in_a_planned_stop,
            failed_probe_counts_without_the_control_thread,
            chain_that_cannot_resume_holds_no_host_back,

@@ -427,7 +427,28 @@ START_TEST(status_says_who_is_waited_for_and_what_comes_then)
 }
 END_TEST
 
-SUITE_MAIN("cm_patience", who_is_away_is_waited_for_and_then_replaced,
+START_TEST(status_does_not_name_the_awaited_node_as_its_own_substitute)
+{
+    char text[400];
+    start();
+    lose(2);
+    world_run(&world, 10 * SECOND_US);
+    world_take_over(&world);
+    world_become_leader(&world);
+    bool is_said = false;
+    for (uint32_t i = 0; i < 100; i++) {
+        world_run(&world, SECOND_US / 10);
+        const char *said = trouble(text, sizeof text);
+        ck_assert_ptr_null(strstr(said, "re-replicates to node 2"));
+        is_said = is_said || strstr(said, "node 2 is awaited, as it may be starting") != NULL;
+    }
+    ck_assert(is_said);
+    world_release(&world);
+}
+END_TEST
+
+SUITE_MAIN("cm_patience", status_does_not_name_the_awaited_node_as_its_own_substitute,
+           who_is_away_is_waited_for_and_then_replaced,
            who_returns_in_time_gets_its_own_chains_again,
            who_returns_and_takes_nothing_back_is_replaced, the_last_copy_waits_for_nobody,
            a_second_disk_of_a_host_does_not_take_the_place_of_an_awaited_host,

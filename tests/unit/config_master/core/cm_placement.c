@@ -369,6 +369,27 @@ START_TEST(neither_moves_nor_repairs_fill_a_small_disk)
 }
 END_TEST
 
+START_TEST(replicas_share_a_host_without_an_alarm_until_another_has_space)
+{
+    begin();
+    add_nodes("aabbcc", 100000);
+    create_chains(3);
+    disks[5].foreign_bytes = 85600; /* 83 % of the rest is used, and one more chain makes it 90 % */
+    run(5);
+    ck_assert_int_eq(admin(WIRE_ADMIN_NODE_DRAIN, 6, WIRE_DRAIN_BEGIN, ""), ERR_OK);
+    run(100);
+    ck_assert_uint_eq(held_by(6), 0);
+    ck_assert_uint_eq(run(30), 0);
+    ck_assert_uint_lt(held_by(5), CHAINS);
+    ck_assert_uint_eq(status()->moves.left, 0);
+    ck_assert_uint_eq(status()->text.length, 0);
+    add_nodes("c", 100000);
+    run(100);
+    ck_assert_uint_eq(held_by(5) + held_by(7), CHAINS);
+    world_release(&world);
+}
+END_TEST
+
 START_TEST(chains_leave_a_filling_disk_and_return_only_when_it_has_space)
 {
     begin();
@@ -659,6 +680,7 @@ START_TEST(chains_leave_a_full_disk_while_balancing_waits_for_a_node_that_is_awa
 END_TEST
 
 SUITE_MAIN("cm_placement", fewer_replicas_keep_all_hosts, rebalancing_follows_a_drain,
+           replicas_share_a_host_without_an_alarm_until_another_has_space,
            chains_leave_a_full_disk_while_balancing_waits_for_a_node_that_is_away,
            chains_leave_a_disk_that_fills_further_while_one_is_leaving,
            a_drain_without_space_raises_an_alarm_until_a_disk_is_added,
