@@ -100,6 +100,26 @@ class Quick(Case):
         self.assertEqual([(mount / name).stat().st_mode for name in "ab"], [0o40700] * 2)
         self.assertFalse((mount / "a").samefile(mount / "b"))
 
+    def test_later_files_keep_subdirectories_private(self):
+        self.fill({})
+        for name in ("left", "left/deep", "moved", "moved/deep"):
+            put(self.bucket, f"a/{name}/", x_amz_meta_mode=str(0o40710), x_amz_meta_uid="7")
+        self.leave_journal(COMMITTED)
+        put(self.bucket, "a/left/deep/later")
+        mount = self.mount()
+        self.assertEqual(keys(self.bucket, "a/"), ["a/", "a/left/", "a/left/deep/", "a/left/deep/later"])
+        for name in ("a/left", "a/left/deep", "b/moved/deep"):
+            self.assertEqual(((mount / name).stat().st_mode, (mount / name).stat().st_uid), (0o40710, 7))
+
+    def test_private_subdirectories_move_within_a_quota_of_objects(self):
+        self.fill({})
+        for i in range(6):
+            put(self.bucket, f"a/{i}/", x_amz_meta_mode=str(0o40700))
+        self.limit(200 * KIB, "--objects", "11")
+        mount = self.mount()
+        os.rename(mount / "a", mount / "b")
+        self.assertEqual(keys(self.bucket), ["b/"] + [f"b/{i}/" for i in range(6)])
+
     def test_uncommitted_journal_is_rolled_back_without_other_files(self):
         self.fill({"same": b"same"})
         self.leave_journal(COPYING)
@@ -217,7 +237,7 @@ class Elsewhere(Case):
 
     def test_busy_writer_keeps_its_directories_private(self):
         script = "for j in $(seq 40); do echo x >f$j && echo f$j; done"
-        for top, inside in (("one", "one"), ("two", "two"), ("three", "three")):
+        for top, inside in (("one", "one"), ("two", "two/sub"), ("three", "three/sub")):
             self.make_private(top)
             with subprocess.Popen(["sh", "-c", script], cwd=self.here / inside, stdout=subprocess.PIPE) as writer:
                 written = writer.stdout.readline()

@@ -7,12 +7,20 @@
 /* A head may hear late of a deletion on another chain, and other writers may free room again. */
 enum { ROOM_WAIT_US = 2000000, ROOM_POLL_NS = 100000000 };
 
+struct guard {
+    struct guard *next;
+    struct buf *key;
+    struct object marker;
+};
+
 struct forward {
     struct move *move;
     bool is_short_of_room; /* a quota has refused a copy: files go one at a time */
     atomic_size_t moved;   /* in this pass */
     atomic_size_t refused;
     atomic_bool has_left_files;
+    struct guard *guards;      /* copied, and deleted last; last key first; move->mutex */
+    bool needs_room_of_guards; /* nothing else moves within a quota of objects */
 };
 
 /* STORE_CONFLICT: as in move_copy_object(). EEXIST: the file is not to be moved. */
@@ -56,11 +64,41 @@ static int look_again(const struct move *move, struct slice key, struct object *
     return error;
 }
 
-static int copy_and_delete(struct move *move, struct slice key, struct object *source,
+/* Files that stay need an equally private directory. For the second look, see D262. */
+static int delete_marker(struct store *store, struct slice key, const struct object *marker)
+{
+    int error = store_renew_marker(store, key, marker, marker->version);
+    if (error == 0)
+        error = move_delete_version(store, key, marker->version);
+    if (error == 0)
+        error = store_renew_marker(store, key, marker, (struct catena_version){0});
+    return error == ENOTEMPTY ? 0 : error;
+}
+
+static int keep_guard(struct forward *forward, struct slice key, const struct object *marker)
+{
+    struct guard *guard = mem_calloc(1, sizeof *guard);
+    guard->key = buf_copy(key);
+    object_assign(&guard->marker, marker);
+    (void)pthread_mutex_lock(&forward->move->mutex);
+    struct guard **place = &forward->guards;
+    while (*place != NULL && slice_compare(buf_slice((*place)->key), key) > 0)
+        place = &(*place)->next;
+    guard->next = *place;
+    *place = guard;
+    (void)pthread_mutex_unlock(&forward->move->mutex);
+    return EINPROGRESS;
+}
+
+static int copy_and_delete(struct forward *forward, struct slice key, struct object *source,
                            const struct path *to)
 {
+    struct move *move = forward->move;
     for (unsigned i = 0; i < STORE_TRIES; i++) {
         int error = ensure_copy(move, key, source, to);
+        if (error == 0 && !forward->needs_room_of_guards &&
+            store_is_guard(move->store, key, source))
+            return keep_guard(forward, key, source);
         if (error == 0)
             return move_delete_version(move->store, key, source->version);
         if (error == STORE_CONFLICT)
@@ -78,7 +116,7 @@ static int forward_file(void *context, struct slice key, const struct object *li
     struct object source = {0};
     object_assign(&source, listed);
     int error = journal_target(&forward->move->journal, key, &to)
-                    ? copy_and_delete(forward->move, key, &source, &to)
+                    ? copy_and_delete(forward, key, &source, &to)
                     : EEXIST;
     object_release(&source);
     if (error == 0) {
@@ -88,7 +126,7 @@ static int forward_file(void *context, struct slice key, const struct object *li
         forward->has_left_files = true;
     } else if (error == EDQUOT && forward->is_short_of_room) {
         forward->refused++;
-    } else if (error != ENOENT) {
+    } else if (error != ENOENT && error != EINPROGRESS) {
         return error;
     }
     return 0;
@@ -126,22 +164,13 @@ static int forward_files(struct forward *forward)
             return error;
         if (forward->moved > 0)
             progress_us = clock_boot_us();
+        else if (forward->guards != NULL && !forward->needs_room_of_guards)
+            forward->needs_room_of_guards = true;
         else if (move->is_own && clock_boot_us() < progress_us + ROOM_WAIT_US)
             (void)nanosleep(&(struct timespec){.tv_nsec = ROOM_POLL_NS}, NULL);
         else
             return EDQUOT;
     }
-}
-
-/* Files that stay need an equally private directory. For the second look, see D262. */
-static int delete_marker(struct store *store, struct slice key, const struct object *marker)
-{
-    int error = store_renew_marker(store, key, marker, marker->version);
-    if (error == 0)
-        error = move_delete_version(store, key, marker->version);
-    if (error == 0)
-        error = store_renew_marker(store, key, marker, (struct catena_version){0});
-    return error == ENOTEMPTY ? 0 : error;
 }
 
 int move_forward(struct move *move)
@@ -150,7 +179,16 @@ int move_forward(struct move *move)
     struct slice key = path_slice(&move->journal.from);
     struct object marker = {0};
     int error = forward_files(&forward);
-    if (error == 0 || error == EALREADY)
+    if (error == EALREADY)
+        error = 0;
+    for (struct guard *guard; (guard = forward.guards) != NULL; mem_free(guard)) {
+        if (error == 0)
+            error = delete_marker(move->store, buf_slice(guard->key), &guard->marker);
+        forward.guards = guard->next;
+        buf_unref(guard->key);
+        object_release(&guard->marker);
+    }
+    if (error == 0)
         error = store_stat(move->store, key, &marker);
     if (error == 0 && version_equal(marker.version, move->journal.source))
         error = forward.has_left_files || store_is_guard(move->store, key, &marker)

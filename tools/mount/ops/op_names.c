@@ -171,15 +171,21 @@ static int remove_directory(struct request *request, struct place place, struct 
     fs_leave(fs);
     int error = store_find_directory(&fs->store, &request->claim.paths[0], &directory);
     fs_enter(fs);
-    object_release(&directory.marker);
-    if (error != 0)
-        return error;
-    if (directory.has_content)
-        return ENOTEMPTY;
-    if (!directory.exists) /* one without a marker went with its last file */
+    if (error == 0 && directory.has_content)
+        error = ENOTEMPTY;
+    if (error == 0 && !directory.exists) /* one without a marker went with its last file */
         return inode != NULL && !inode->has_marker ? 0 : ENOENT;
     (void)path_marker(&request->claim.paths[0], &key);
-    return delete_key(fs, place.parent, &key);
+    if (error == 0)
+        error = delete_key(fs, place.parent, &key);
+    if (error == 0 && store_is_guard(&fs->store, path_slice(&key), &directory.marker)) {
+        fs_leave(fs);
+        error = store_renew_marker(&fs->store, path_slice(&key), &directory.marker,
+                                   (struct catena_version){0});
+        fs_enter(fs);
+    }
+    object_release(&directory.marker);
+    return error;
 }
 
 static void remove_name(fuse_req_t kernel, fuse_ino_t parent, const char *name, bool is_directory)
