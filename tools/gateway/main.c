@@ -530,6 +530,15 @@ static bool has_requests(const struct daemon *daemon)
            (daemon->website != NULL && http_server_active(daemon->website) > 0);
 }
 
+static void await_requests(struct daemon *daemon, uint64_t end_us)
+{
+    while (has_requests(daemon) && clock_monotonic_us() < end_us) {
+        struct timespec pause = {.tv_nsec = 20 * 1000 * 1000};
+        (void)nanosleep(&pause, NULL);
+    }
+}
+
+/* An open connection cannot know of the drain, so it gets one more answer, which closes it. */
 static void drain(struct daemon *daemon)
 {
     uint64_t end = clock_monotonic_us() + daemon->options.drain_us;
@@ -538,10 +547,9 @@ static void drain(struct daemon *daemon)
     http_server_drain(daemon->server);
     if (daemon->website != NULL)
         http_server_drain(daemon->website);
-    while (has_requests(daemon) && clock_monotonic_us() < end) {
-        struct timespec pause = {.tv_nsec = 20 * 1000 * 1000};
-        (void)nanosleep(&pause, NULL);
-    }
+    await_requests(daemon, end);
+    atomic_store(&daemon->gateway.is_drained, true);
+    await_requests(daemon, end); /* one may have started in between */
     if (has_requests(daemon)) {
         log_warning("drain_timeout", "requests in flight are aborted");
         _exit(1);

@@ -48,7 +48,7 @@ static struct s3 *s3_new(struct http_exchange *exchange)
 static enum s3_error check_gateway(struct s3 *s3, const char **ret_detail)
 {
     struct gateway *gateway = s3->gateway;
-    if (atomic_load(&gateway->is_draining)) {
+    if (atomic_load(&gateway->is_drained)) {
         http_close_after(s3->exchange);
         return S3_ServiceUnavailable;
     }

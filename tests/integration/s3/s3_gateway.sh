@@ -84,13 +84,29 @@ start draining
 head -c 30000000 /dev/urandom >"$work/large"
 good curl -sf -T "$work/large" "$(presign "$url" PUT large)"
 address=$(presign "$url" GET large)
-curl -s --limit-rate 15M -o "$work/slow" "$address" &
+server=${url#http://}
+get() { printf 'GET %s HTTP/1.1\r\nHost: %s\r\n\r\n' "${1#"$url"}" "$server"; }
+exec {kept}<>"/dev/tcp/${server%:*}/${server##*:}" {unread}<>"/dev/tcp/${server%:*}/${server##*:}"
+late=$(presign "$url" GET by-curl)
+get "$address" >&"$unread" # keeps the drain from ending
+read -r -t 30 _ <&"$unread"
+curl -s --limit-rate 15M -o "$work/slow" "$address" {kept}>&- {unread}>&- &
 slow=$!
 for _ in $(seq 100); do
     [ -s "$work/slow" ] && break
     sleep 0.02
 done
 kill -TERM "$pid"
+# An open connection gets one more answer meanwhile.
+for _ in $(seq 500); do
+    grep -q event=draining "$work/draining.log" && break
+    sleep 0.01
+done
+get "$late" >&"$kept"
+timeout 30 cat <&"$kept" >"$work/late"
+exec {kept}>&- {unread}>&-
+grep -aq '^HTTP/1.1 200' "$work/late" && grep -aqi '^connection: close' "$work/late" ||
+    complain "during the drain, an open connection got: $(head -n 1 "$work/late")"
 wait "$slow" || complain "a download was cut by SIGTERM"
 cmp -s "$work/large" "$work/slow" || complain "a download was damaged by SIGTERM"
 wait "$pid" || complain "the gateway ended with $?"

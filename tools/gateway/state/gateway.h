@@ -119,6 +119,7 @@ struct gateway {
     _Atomic int64_t https_end_s; /* and until then; 0: there is none */
     bool has_alarms;             /* as last reported (alarms.h) */
     atomic_bool is_draining;
+    atomic_bool is_drained;  /* the drain has ended, and no S3 request may start */
     atomic_uint api_changes; /* in flight; a graceful shutdown waits for their responses */
     struct gw_places requests;
     struct gw_places uploads;     /* the large ones among them: each needs memory */
