@@ -5,6 +5,20 @@
 #include "base/planted.h"
 #include "config_master/raft/internal.h"
 
+/* R224. Enough for the others to split their votes a few times. */
+enum { RELUCTANT_TIMEOUTS = 4 };
+
+void raft_set_reluctant(struct raft *raft, bool is_reluctant)
+{
+    raft->is_reluctant = is_reluctant;
+}
+
+uint64_t raft_election_due_us(const struct raft *raft)
+{
+    return raft->election_deadline_us +
+           (raft->is_reluctant ? RELUCTANT_TIMEOUTS * raft->options.election_max_us : 0);
+}
+
 void raft_election_reset_deadline(struct raft *raft)
 {
     raft->election_deadline_us =
@@ -120,7 +134,7 @@ static void start_prevote(struct raft *raft)
 void raft_election_tick(struct raft *raft)
 {
     /* A server outside of the configuration (removed, or waiting to be added) starts nothing. */
-    if (raft->now_us < raft->election_deadline_us || !raft_is_member(raft, raft->options.id))
+    if (raft->now_us < raft_election_due_us(raft) || !raft_is_member(raft, raft->options.id))
         return;
     start_prevote(raft);
 }
@@ -294,5 +308,6 @@ void raft_receive_timeout_now(struct raft *raft, const struct wire_message *mess
         raft_refuse(raft, message, "not of this term's leader, or no voter");
         return;
     }
-    start_election(raft, true);
+    if (!raft->is_reluctant)
+        start_election(raft, true);
 }

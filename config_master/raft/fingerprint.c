@@ -121,5 +121,5 @@ uint64_t raft_fingerprint(const struct raft *raft, uint64_t seed)
     hash = mix(hash, votes);
     if (raft->role == RAFT_LEADER)
         return mix_leader(hash, raft);
-    return mix(hash, left(raft, raft->election_deadline_us));
+    return mix(hash, left(raft, raft_election_due_us(raft)));
 }

@@ -167,6 +167,7 @@ struct raft {
     struct raft_configuration configuration; /* in use: the newest in the log, committed or not */
     uint64_t configuration_index;            /* its entry; 0: from the snapshot or none */
     uint64_t election_deadline_us;
+    bool is_reluctant;        /* R224 */
     uint64_t leader_heard_us; /* 0: never */
     uint64_t no_vote_until_us;
     uint32_t votes[BOUND_MASTERS]; /* ids that granted the (pre-)vote of this role */
@@ -253,6 +254,7 @@ void raft_refuse(struct raft *raft, const struct wire_message *message, const ch
 
 /* election.c */
 void raft_election_reset_deadline(struct raft *raft);
+uint64_t raft_election_due_us(const struct raft *raft);
 void raft_election_tick(struct raft *raft);
 void raft_election_stored(struct raft *raft);
 /* Follower of term (>= ours); leader 0 = unknown. Ends whatever role there was. */

@@ -337,7 +337,7 @@ uint64_t raft_deadline_us(const struct raft *raft)
         return raft->now_us;
     if (raft->role == RAFT_LEADER)
         return raft_leader_deadline_us(raft);
-    return raft_is_member(raft, raft->options.id) ? raft->election_deadline_us : UINT64_MAX;
+    return raft_is_member(raft, raft->options.id) ? raft_election_due_us(raft) : UINT64_MAX;
 }
 
 enum raft_role raft_role(const struct raft *raft)

@@ -159,6 +159,9 @@ enum err raft_new(const struct raft_options *options, uint64_t seed, uint64_t no
                   const struct kv *kv, struct raft **ret_raft);
 void raft_free(struct raft *raft);
 void raft_step(struct raft *raft, const struct raft_event *event, struct raft_effects *effects);
+/* R224. While set, this server lets the others campaign first and takes no transfer. It votes and
+ * follows as ever. Changes raft_deadline_us. */
+void raft_set_reluctant(struct raft *raft, bool is_reluctant);
 /* Time of the next TICK that matters. */
 uint64_t raft_deadline_us(const struct raft *raft);
 /* Asserts every documented invariant; cheap enough for after each step. */

@@ -393,11 +393,27 @@ static bool update_stores(struct server *server, const struct wire_master_info *
     return has_changed;
 }
 
+/* R224. This master reaches another member, but none reaches it. Then nodes and clients are
+ * unlikely to, and it would lead nobody. */
+static bool is_unreached(struct server *server)
+{
+    const struct raft_configuration *members = raft_configuration(server->raft);
+    bool reaches = false;
+    for (uint32_t i = 0; i < members->count; i++) {
+        const struct server_peer *peer = server_peer_find(server, members->servers[i].id);
+        if (peer != NULL && peer->conn != 0)
+            return false;
+        reaches = reaches || (peer != NULL && peer->is_linked);
+    }
+    return reaches;
+}
+
 void server_masters_update(struct server *server, bool always)
 {
     if (server->halted)
         return;
     server_addresses_update(server);
+    raft_set_reluctant(server->raft, is_unreached(server));
     struct raft_configuration addresses;
     struct wire_master_info masters[BOUND_MASTERS];
     uint32_t count = server_masters_fill(server, &addresses, masters);

@@ -1,3 +1,4 @@
 catena_unit_test(test_server SOURCES masters.c LIBS catena_cm_server catena_test_lib)
 catena_unit_test(server_rollback SOURCES masters.c LIBS catena_cm_server catena_test_lib)
 catena_unit_test(cm_addresses LIBS catena_cm_server catena_test_lib)
+catena_unit_test(server_unreached SOURCES masters.c LIBS catena_cm_server catena_test_lib)

@@ -101,7 +101,7 @@ static void relink(struct masters *masters)
             const struct masters_one *b = masters_get(masters, to);
             if (from == to || a->server == NULL || b->server == NULL)
                 continue;
-            bool is_wanted = wants(a, to) && !a->is_cut && !b->is_cut;
+            bool is_wanted = wants(a, to) && !a->is_cut && !b->is_cut && !b->is_hidden;
             if (is_wanted && !a->linked[to])
                 link_up(masters, from, to);
             else if (!is_wanted && a->linked[to])

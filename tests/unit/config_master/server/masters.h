@@ -24,6 +24,7 @@ struct masters_one {
     uint64_t conn[MASTERS_MAX + 1]; /* its number at the other side */
     struct raft_configuration connect;
     bool is_cut;        /* it has no connection with the other masters */
+    bool is_hidden;     /* It dials the others, but their dials fail. */
     const char *halted; /* text of HALT */
 };
 
