@@ -182,6 +182,8 @@ static void note_failure(int fd, uint64_t offset, size_t length, bool is_exact, 
         remember(failure, begun_us, now_us);
         (void)pthread_mutex_unlock(&mutex);
         total++;
+        if (failure.scope != SCOPE_DIRECT) /* or each block of its folio would fail as slowly */
+            disk_read_forget(fd, offset, length);
     }
     errno = failure.number;
 }

@@ -24,10 +24,13 @@ static int failure_number = EIO;
 static off_t bad_block = BAD_BLOCK;
 static bool is_cached; /* the page cache has the bad block */
 static unsigned failed;
+/* A folio around the bad block that could not be read. It fails as a whole until it is dropped. */
+static off_t folio_first, folio_blocks;
 
 // NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp): the linker's names
 uint64_t __wrap_clock_monotonic_us(void);
 int __wrap_fcntl(int fd, int command, ...);
+int __wrap_posix_fadvise(int fd, off_t offset, off_t length, int advice);
 
 uint64_t __wrap_clock_monotonic_us(void)
 {
@@ -39,13 +42,27 @@ int __wrap_fcntl(int fd, int command, ...)
     ck_assert_int_eq(command, F_GETFL);
     return fd == direct_file ? O_DIRECT : 0;
 }
+
+int __wrap_posix_fadvise(int fd, off_t offset, off_t length, int advice)
+{
+    (void)fd;
+    if (advice == POSIX_FADV_DONTNEED) {
+        is_cached = false;
+        if (offset <= folio_first * BLOCK &&
+            offset + length >= (folio_first + folio_blocks) * BLOCK)
+            folio_blocks = 0;
+    }
+    return 0;
+}
 // NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp)
 
 static ssize_t disk(int fd, void *into, size_t length, off_t offset)
 {
     (void)into;
-    if ((is_cached && fd != direct_file) || offset >= (bad_block + 1) * BLOCK ||
-        offset + (off_t)length <= bad_block * BLOCK)
+    off_t first = folio_blocks > 0 ? folio_first : bad_block;
+    off_t blocks = folio_blocks > 0 ? folio_blocks : 1;
+    if ((is_cached && fd != direct_file) || offset >= (first + blocks) * BLOCK ||
+        offset + (off_t)length <= first * BLOCK)
         return (ssize_t)length;
     failed++;
     now_us += failure_us;
@@ -108,6 +125,19 @@ START_TEST(blocks_beside_the_bad_one_stay_readable)
     ck_assert(reads(file, 8, 2) && reads(file, 11, 4));
     ck_assert(!reads(file, BAD_BLOCK, 1) && !reads(file, BAD_BLOCK, 1) && !reads(file, 9, 2));
     ck_assert_uint_eq(failed, 1);
+    end();
+}
+END_TEST
+
+START_TEST(the_folio_of_a_bad_block_does_not_fail_its_neighbours)
+{
+    begin();
+    folio_first = 8;
+    folio_blocks = 8;
+    ck_assert(!reads(file, 8, 1));
+    for (off_t block = 8; block < 16; block++)
+        ck_assert(reads(file, block, 1) == (block != BAD_BLOCK));
+    ck_assert_uint_eq(failed, 2);
     end();
 }
 END_TEST
@@ -224,6 +254,7 @@ END_TEST
 
 SUITE_MAIN("failed_reads", a_read_that_covers_a_failed_one_does_not_reach_the_disk,
            blocks_beside_the_bad_one_stay_readable, the_pause_doubles_up_to_its_limit,
+           the_folio_of_a_bad_block_does_not_fail_its_neighbours,
            a_range_that_reads_again_is_forgotten, a_range_that_is_written_again_is_forgotten,
            a_failure_of_the_device_leaves_the_cached_copy_readable,
            quick_failures_and_shortages_are_not_remembered,
