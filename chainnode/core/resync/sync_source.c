@@ -165,11 +165,22 @@ static void send_items(struct cn_core *core, struct cn_chain *chain, struct cn_s
 }
 
 /* R45: a joiner of an older release takes rows only. */
+static bool is_offered(const struct cn_source *source, const struct cn_sync_message *range)
+{
+    return source->is_comparing && range->payload->length >= OFFERED_BYTES_MIN;
+}
+
+/* Then `repair-rate` limits only what an offer makes the source send, not what it reads (D241). */
+static bool do_writes_wait(const struct cn_chain *chain)
+{
+    return chain->row.members_count < chain->row.write_floor;
+}
+
 static void send_range(struct cn_core *core, struct cn_chain *chain, struct cn_sync_message *range)
 {
     if (chain->source.is_catch_up)
         send_items(core, chain, range, WIRE_SYNC_CHANGES, range->payload);
-    else if (chain->source.is_comparing && range->payload->length >= OFFERED_BYTES_MIN)
+    else if (is_offered(&chain->source, range))
         send_items(core, chain, range, WIRE_SYNC_OFFER, NULL);
     else
         send_items(core, chain, range, WIRE_SYNC_ROWS, range->payload);
@@ -189,6 +200,8 @@ static void send_difference(struct cn_core *core, struct cn_chain *chain, uint64
         send_items(core, chain, range, WIRE_SYNC_DIFFERENCE, difference);
     else
         send_items(core, chain, range, WIRE_SYNC_ROWS, range->payload);
+    if (do_writes_wait(chain))
+        cn_pace_sent(core, chain, (difference != NULL ? difference : range->payload)->length);
     buf_unref(difference);
     source->range_us = core->now_us;
 }
@@ -411,7 +424,8 @@ static bool send_next(struct cn_core *core, struct cn_chain *chain)
     hash_bytes_wide(buf_slice(rows), core->content_seed, &range->items.hash_high,
                     &range->items.hash_low);
     send_range(core, chain, range);
-    cn_pace_sent(core, chain, rows->length);
+    if (!is_offered(source, range) || !do_writes_wait(chain))
+        cn_pace_sent(core, chain, rows->length);
     source->next_number++;
     if (is_family_done) {
         source->cursor = cn_key_chain(chain->id);

@@ -1,6 +1,7 @@
 /* The pace of resyncs (D84): the throttle, and priority for clients. */
 #include <string.h>
 
+#include "base/features.h"
 #include "tests/scenario/chain/lib/chain_assert.h"
 #include "tests/unit/base/suite.h"
 
@@ -22,12 +23,13 @@ static bool count(struct world *world, const struct world_message *message, void
 }
 
 /* Node 1 has all chains. */
-static struct world *filled(uint64_t rate)
+static struct world *filled_at(uint32_t features, uint64_t rate)
 {
     static char value[VALUE_BYTES + 1];
     char key[16];
     struct world *world = world_new(2, CHAINS);
     memset(value, 'v', VALUE_BYTES);
+    world->features = features;
     world->repair_rate = rate;
     world->filter = count;
     for (uint32_t chain = 0; chain < CHAINS; chain++) {
@@ -41,6 +43,11 @@ static struct world *filled(uint64_t rate)
     }
     world_advance(world, 300000);
     return world;
+}
+
+static struct world *filled(uint64_t rate)
+{
+    return filled_at(FEATURES_KNOWN, rate);
 }
 
 static void join_all(struct world *world)
@@ -81,6 +88,55 @@ START_TEST(a_new_rate_applies_to_a_resync_that_waits)
     ck_assert_uint_eq(newest_range[0], 1);
     world->repair_rate = 0;
     world_advance(world, 500000);
+    expect_synced(world);
+    world_free(world);
+}
+END_TEST
+
+/* Node 2 returns to chain 0, which has `changed` new values. At this feature level, whole records
+ * are compared, as they are after lost values. */
+static struct world *returned(uint32_t write_floor, unsigned changed)
+{
+    static char value[VALUE_BYTES + 1];
+    char key[16];
+    struct world *world = filled_at(6, 0);
+    join_all(world);
+    world_advance(world, 500000);
+    expect_synced(world);
+    world_row_push(world, 0, "1", 0);
+    world_run(world);
+    memset(value, 'w', VALUE_BYTES);
+    for (unsigned i = 0; i < changed; i++) {
+        world_put(world, 0, text_format(key, sizeof key, "key-%u", i), value);
+        world_run(world);
+    }
+    world->repair_rate = RATE;
+    world_advance(world, 300000);
+    world->rows[0].write_floor = write_floor;
+    world_row_push(world, 0, "1", 2);
+    world_advance(world, 1000000);
+    return world;
+}
+
+START_TEST(a_comparison_that_writes_wait_for_is_charged_what_it_sends)
+{
+    struct world *world = returned(2, 1);
+    expect_synced(world);
+    world_free(world);
+
+    world = returned(2, OBJECTS);
+    ck_assert(!world->rows[0].is_synced);
+    world_advance(world, 3000000);
+    expect_synced(world);
+    world_free(world);
+}
+END_TEST
+
+START_TEST(any_other_comparison_is_charged_what_it_reads)
+{
+    struct world *world = returned(1, 1);
+    ck_assert(!world->rows[0].is_synced);
+    world_advance(world, 3000000);
     expect_synced(world);
     world_free(world);
 }
@@ -170,4 +226,6 @@ END_TEST
 
 SUITE_MAIN("chain_pace", the_chains_of_a_node_share_the_rate_and_take_turns,
            a_new_rate_applies_to_a_resync_that_waits, a_node_with_clients_has_one_range_in_flight,
+           a_comparison_that_writes_wait_for_is_charged_what_it_sends,
+           any_other_comparison_is_charged_what_it_reads,
            chunks_that_arrive_during_a_commit_share_the_next_one)
