@@ -38,8 +38,8 @@ healthy
 
 say "the others are lost for good: what is left is served when an operator says so"
 only_the_damaged_one_returns
-"$catena" status | grep 'chain-restart-from 0' >/dev/null || complain "status does not say what to do"
-"$catena" admin chain-restart-from 0 1 --yes >/dev/null || complain "chain-restart-from"
+"$catena" status | grep 'chain-restart-from all best' >/dev/null || complain "status does not say what to do"
+"$catena" admin chain-restart-from all best --yes >/dev/null || complain "chain-restart-from"
 until_true 30 "the chain is written to" is_writable
 
 say "the restart costs only the snapshots whose values are missing, and only until another replica returns (R62)"
