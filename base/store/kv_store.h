@@ -149,6 +149,13 @@ void kv_store_view_close(struct kv_store_view *view);
  * ERR_CORRUPT: never retried, the process stops after each. */
 enum err kv_store_write_many(struct kv_store *store, const struct kv_batch *const *batches,
                              size_t count, bool sync, char *ret_text, size_t text_size);
+/* Returns the new number of batches, after it has added any to the end of the array. */
+typedef size_t kv_store_grow_fn(void *context);
+/* The same with `sync`, but the write takes further batches until `grow` adds none. The device
+ * already writes the large values of the earlier ones meanwhile. */
+enum err kv_store_write_growing(struct kv_store *store, const struct kv_batch *const *batches,
+                                size_t count, kv_store_grow_fn *grow, void *context, char *ret_text,
+                                size_t text_size);
 enum err kv_store_write(struct kv_store *store, const struct kv_batch *batch, bool sync,
                         char *ret_text, size_t text_size);
 /* Gives space of the value log back, in steps: removes segments that nobody needs, and moves at

@@ -23,11 +23,20 @@ struct job {
     enum err err;
 };
 
+struct group {
+    struct list_node jobs;
+    const struct kv_batch **batches; /* group_batches_max places */
+    size_t count;
+    size_t bytes;
+    bool sync;
+};
+
 struct store_writer {
     struct store_writer_options options;
     struct stoppable_thread thread;
     struct list_node queued; /* jobs not yet taken by the thread */
     struct list_node done;   /* jobs reported and not yet taken by the loop */
+    struct group group;      /* the thread's own: the one that it writes */
     bool is_idle_asked;
     bool has_idle_work;    /* the thread's own: `idle` is to be called */
     uint64_t idle_late_us; /* the thread's own: then at the latest, with batches queued */
@@ -38,24 +47,12 @@ struct store_writer {
     struct metrics_times writes; /* those with fsync */
 };
 
-struct group {
-    struct list_node jobs;
-    const struct kv_batch **batches; /* group_batches_max places */
-    size_t count;
-    size_t bytes;
-    bool sync;
-};
-
 static const uint64_t bounds_us[METRICS_BUCKETS] = {100,   250,   500,    1000,   2500,    5000,
                                                     10000, 25000, 100000, 500000, 1000000, 5000000};
 
 /* Called with the mutex held. */
 static void group_fill(struct store_writer *writer, struct group *group)
 {
-    list_init(&group->jobs);
-    group->count = 0;
-    group->bytes = 0;
-    group->sync = false;
     while (!list_is_empty(&writer->queued) && group->count < writer->options.group_batches_max) {
         struct job *job = CONTAINER_OF(list_first(&writer->queued), struct job, node);
         if (job->call != NULL || (group->count > 0 && group->bytes + job->batch->bytes >
@@ -163,8 +160,8 @@ static void *writer_run(void *argument)
 {
     (void)pthread_setname_np(pthread_self(), "store-writer");
     struct store_writer *writer = argument;
-    struct group group;
-    group.batches = mem_calloc(writer->options.group_batches_max, sizeof(struct kv_batch *));
+    struct group *group = &writer->group;
+    group->batches = mem_calloc(writer->options.group_batches_max, sizeof(struct kv_batch *));
     (void)pthread_mutex_lock(&writer->thread.mutex);
     for (;;) {
         wait_for_jobs(writer);
@@ -172,19 +169,21 @@ static void *writer_run(void *argument)
             break;
         if (run_call(writer))
             continue;
-        group_fill(writer, &group);
+        *group = (struct group){.batches = group->batches};
+        list_init(&group->jobs);
+        group_fill(writer, group);
         writer->writing_since_us =
-            CONTAINER_OF(list_first(&group.jobs), struct job, node)->submitted_us;
+            CONTAINER_OF(list_first(&group->jobs), struct job, node)->submitted_us;
         (void)pthread_mutex_unlock(&writer->thread.mutex);
-        enum err err = group_write(writer, &group);
-        group_finish(&group, err);
+        enum err err = group_write(writer, group);
+        group_finish(group, err);
         (void)pthread_mutex_lock(&writer->thread.mutex);
         writer->writing_since_us = 0;
-        writer->stats.batches += group.count;
-        writer->stats.bytes += group.bytes;
+        writer->stats.batches += group->count;
+        writer->stats.bytes += group->bytes;
         writer->stats.writes++;
-        writer->stats.syncs += group.sync ? 1 : 0;
-        LIST_FOREACH_SAFE (node, &group.jobs) {
+        writer->stats.syncs += group->sync ? 1 : 0;
+        LIST_FOREACH_SAFE (node, &group->jobs) {
             list_remove(node);
             list_append(&writer->done, node);
         }
@@ -195,7 +194,7 @@ static void *writer_run(void *argument)
         (void)pthread_mutex_lock(&writer->thread.mutex);
     }
     (void)pthread_mutex_unlock(&writer->thread.mutex);
-    mem_free(group.batches);
+    mem_free(group->batches);
     return NULL;
 }
 
@@ -257,6 +256,20 @@ void store_writer_call(struct store_writer *writer, store_writer_call_fn *call, 
 void store_writer_wake(struct store_writer *writer)
 {
     (void)pthread_cond_signal(&writer->thread.changed);
+}
+
+size_t store_writer_grow(struct store_writer *writer, uint64_t wait_us)
+{
+    PRE(writer->group.sync);
+    uint64_t deadline_us = clock_deadline_us(wait_us);
+    bool is_woken = wait_us > 0;
+    (void)pthread_mutex_lock(&writer->thread.mutex);
+    while (list_is_empty(&writer->queued) && !writer->thread.is_stopping && is_woken)
+        is_woken =
+            condition_wait_until(&writer->thread.changed, &writer->thread.mutex, deadline_us);
+    group_fill(writer, &writer->group);
+    (void)pthread_mutex_unlock(&writer->thread.mutex);
+    return writer->group.count;
 }
 
 void store_writer_ask_idle(struct store_writer *writer)

@@ -1,8 +1,9 @@
 /* The thread that writes the core's batches to the store, in order, with group commit.
  *
  * Batches are taken first in, first out. While one write is at the disk the next ones queue up;
- * they are then written as one, with one fsync if any of them asks for it. Each batch is reported
- * done exactly once and in order (the core's driver contract).
+ * they are then written as one, with one fsync if any of them asks for it. A write may also
+ * take batches that arrive while it runs (store_writer_grow). Each batch is reported done exactly
+ * once and in order (the core's driver contract).
  *
  * A failed write is never retried: what the disk holds after it is not known (the kernel may have
  * dropped the dirty pages and report the next fsync as good). The error is latched: that batch and
@@ -71,6 +72,9 @@ void store_writer_wake(struct store_writer *writer);
  * the latched error, or ERR_OK. */
 typedef void store_writer_call_fn(void *argument, enum err err);
 void store_writer_call(struct store_writer *writer, store_writer_call_fn *call, void *argument);
+/* For `write`, in a write with `sync`: adds the queued batches to its array, after waiting at most
+ * `wait_us` for one. Returns how many the array has then. */
+size_t store_writer_grow(struct store_writer *writer, uint64_t wait_us);
 /* Has `idle` called again although nothing was written: the store may have found work. */
 void store_writer_ask_idle(struct store_writer *writer);
 /* Moves up to max reports into done, oldest first; returns how many. */

@@ -110,6 +110,8 @@ struct cn_options {
     } on_slot;
 };
 
+enum { CN_SLOW_DISK_US = 30000 }; /* a disk with a longer disk wait (R194) is slow */
+
 enum cn_event_kind {
     CN_EVENT_TICK,
     CN_EVENT_RECEIVE_NODE,   /* node, incarnation (of the sender's hello), message */

@@ -84,6 +84,7 @@ enum err cn_core_new(const struct cn_options *options, uint64_t seed, uint64_t n
     PRE(options->node != 0 && options->incarnation != 0 && options->heartbeat_us > 0 &&
         options->idle_us > 0);
     struct cn_core *core = mem_calloc(1, sizeof(struct cn_core_top));
+    CN_BATCHES(core)->stores = mem_calloc(CN_STORES_MAX, sizeof(struct cn_store));
     core->chain_bytes = sizeof(struct cn_chain_top);
     core->options = *options;
     core->strings = mem_alloc(options->address.length + options->zone.length);
@@ -192,6 +193,7 @@ void cn_core_free(struct cn_core *core)
     cn_set_aside_release(core);
     for (uint32_t i = 0; i < CN_STORES_MAX; i++)
         mem_free(CN_BATCHES(core)->stores[i].chains);
+    mem_free(CN_BATCHES(core)->stores);
     cn_effects_release(&nowhere);
     cn_arena_release(core);
     mem_free(core->strings);

@@ -229,6 +229,7 @@ static void emit_batch(struct cn_core *core)
         return;
     }
     store->since_us = core->now_us;
+    core->may_join_commit = false;
     CN_BATCHES(core)->stores_count++;
     struct cn_effect *effect = cn_effect_add(core, CN_EFFECT_STORE);
     effect->token = store->token;
@@ -343,6 +344,7 @@ void cn_recv_stored(struct cn_core *core, const struct cn_event *event)
     struct cn_store store = CN_BATCHES(core)->stores[0];
     cn_disk_stored(core, &store);
     core->disk_wait_us = event->disk_wait_us;
+    core->may_join_commit = true;
     core->stored_token = store.token;
     if (store.is_sync)
         core->synced_token = store.token;

@@ -4,7 +4,7 @@ add_library(catena_node_parts STATIC chunk_reader.c load/commit_cost.c load/cpu_
                                      preserved/tolerant.c)
 target_link_libraries(catena_node_parts PUBLIC catena_store catena_cn_core catena_wire Threads::Threads)
 
-add_library(catena_node_io STATIC corrupt_restart.c corruption.c damage_text.c effects.c figures.c figures_print.c inbound.c keeper.c learn.c loop.c masters.c obituary.c own_disk.c load/peers.c pulse.c rebuild.c rights.c start.c
+add_library(catena_node_io STATIC corrupt_restart.c corruption.c damage_text.c effects.c figures.c figures_print.c inbound.c keeper.c learn.c loop.c masters.c obituary.c own_disk.c load/commit.c load/peers.c pulse.c rebuild.c rights.c start.c
                                   gets.c coding/callbacks.c recovery/replicas.c scrub_set_aside.c supervisor.c verifier.c verifier/files.c verifier/pass.c verifier/walk.c
                                   core_log.c preserved/folders.c verifier/preserved.c)
 target_link_libraries(catena_node_io PUBLIC catena_node_parts catena_cn_core catena_transport)

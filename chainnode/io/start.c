@@ -32,7 +32,7 @@
 #include "chainnode/io/figures.h"
 #include "chainnode/io/keeper.h"
 #include "chainnode/io/learn.h"
-#include "chainnode/io/load/commit_cost.h"
+#include "chainnode/io/load/commit.h"
 #include "chainnode/io/node.h"
 #include "chainnode/io/own_disk.h"
 #include "chainnode/io/preserved/folders.h"
@@ -125,22 +125,6 @@ static enum err note_result(struct worker *worker, enum err err)
     return err;
 }
 
-static void note_commit(struct worker *worker, const struct kv_batch *const *batches, size_t count,
-                        uint64_t took_us)
-{
-    uint64_t bytes = 0;
-    for (size_t i = 0; i < count; i++)
-        for (const struct kv_op *op = batches[i]->ops; op < batches[i]->ops + batches[i]->count;
-             op++)
-            if (op->family == CN_FAMILY_CHUNKS)
-                bytes += buf_slice(op->payload).length;
-    if (bytes < FAMILIES_EXTERNAL_BYTES_MIN)
-        return;
-    commit_cost_note(&worker->commits, bytes, took_us);
-    atomic_store(&worker->node.disk_wait_us,
-                 commit_cost_wait_us(&worker->commits, worker->node.settings->pending_bytes));
-}
-
 static enum err store_write(void *context, const struct kv_batch *const *batches, size_t count,
                             bool sync)
 {
@@ -150,10 +134,8 @@ static enum err store_write(void *context, const struct kv_batch *const *batches
     enum err err = upgrade_store(worker);
     if (err != ERR_OK)
         return note_result(worker, err);
-    uint64_t begun_us = clock_monotonic_us();
-    err = kv_store_write_many(worker->store, batches, count, sync, text, sizeof text);
-    if (err == ERR_OK && sync)
-        note_commit(worker, batches, count, clock_monotonic_us() - begun_us);
+    err = sync ? commit_write(&worker->node, &worker->commits, batches, count, text, sizeof text)
+               : kv_store_write_many(worker->store, batches, count, false, text, sizeof text);
     if (err != ERR_OK)
         log_error("store_write_failed", "err=%s text=%s", err_name(err),
                   log_quote(slice_of_text(text), quoted, sizeof quoted));

@@ -5,8 +5,8 @@
 #include "chainnode/core/split/structs.h"
 
 enum {
-    CN_STORES_MAX = 2,       /* batches in flight: more only makes groups smaller */
-    CN_SLOW_DISK_US = 30000, /* a disk with a longer disk wait (R194) has one batch in flight */
+    CN_STORES_MAX = 16,     /* batches in flight to a slow disk */
+    CN_FAST_STORES_MAX = 2, /* batches in flight to a fast disk: more only makes groups smaller */
 };
 
 struct cn_store_chain {
@@ -31,7 +31,7 @@ struct cn_store {
 
 /* The batches that the driver is storing, and how long that takes. */
 struct cn_batches {
-    struct cn_store stores[CN_STORES_MAX]; /* oldest first */
+    struct cn_store *stores; /* CN_STORES_MAX of them, oldest first */
     uint32_t stores_count;
     uint64_t disk_done_us;  /* the last synced batch was stored then, 0: none yet */
     uint64_t disk_batch_us; /* what such a batch takes */
@@ -43,12 +43,15 @@ struct cn_core_reports {
 };
 #define CN_BATCHES(core) (&CN_CORE_FLOOR(reports, core)->batches)
 
-/* A second batch keeps a fast disk busy while the first is reported. But what arrives after it has
- * to wait for a third commit, which costs a slow disk more than that pause (D226). */
+/* A second batch keeps a fast disk busy while the first is reported. On a slow disk it would make
+ * what arrives after it wait for a third commit. There, a further batch leaves only if it can still
+ * share a commit with others: the driver keeps one open while chunks arrive (D226). */
 static inline bool cn_has_batch_slot(const struct cn_core *core)
 {
-    uint32_t slots = core->disk_wait_us > CN_SLOW_DISK_US ? 1 : CN_STORES_MAX;
-    return CN_BATCHES(core)->stores_count < slots;
+    uint32_t count = CN_BATCHES(core)->stores_count;
+    if (core->disk_wait_us <= CN_SLOW_DISK_US)
+        return count < CN_FAST_STORES_MAX;
+    return count == 0 || (core->may_join_commit && count < CN_STORES_MAX);
 }
 
 #endif

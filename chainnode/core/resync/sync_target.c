@@ -470,6 +470,7 @@ void cn_recv_sync_items(struct cn_core *core, const struct cn_event *event)
     target->queue[slot].is_own =
         items->form == WIRE_SYNC_OFFER && items->family == CN_FAMILY_CHUNKS;
     target->is_queued[slot] = true;
+    core->may_join_commit = core->may_join_commit || items->family == CN_FAMILY_CHUNKS;
 }
 
 /* A range is compared with the records on disk, so it waits until the one before it is stored.

@@ -118,6 +118,7 @@ void cn_entry_append(struct cn_core *core, struct cn_chain *chain, struct cn_ent
     if (chain->applied.lsn - chain->trimmed.lsn == chain->ring_capacity)
         ring_grow(chain);
     chain->applied = entry->update.origin;
+    core->may_join_commit = core->may_join_commit || entry->update.kind == WIRE_ENTRY_STAGE;
     chain->ring[entry->update.origin.lsn & (chain->ring_capacity - 1)] = entry;
     chain->bytes += entry->bytes;
     chain->uncommitted_bytes += entry->bytes;

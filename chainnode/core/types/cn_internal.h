@@ -218,6 +218,7 @@ struct cn_core {
     bool is_full;
     uint8_t spare;         /* with is_full: enum wire_spare */
     uint32_t disk_wait_us; /* as in the latest STORED event */
+    bool may_join_commit;  /* since the last batch, a chunk has arrived or a commit has ended */
 
     uint64_t beat;
     uint64_t challenge; /* highest of a master: each heartbeat echoes it */

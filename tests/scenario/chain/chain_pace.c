@@ -212,7 +212,9 @@ START_TEST(chunks_that_arrive_during_a_commit_share_the_next_one)
     ck_assert_uint_lt(newest_range[0], first_of_chunks + FIRST_WINDOW);
     unsigned commits = 0;
     for (; newest_range[0] < first_of_chunks + CHUNKS - 1; commits++) {
-        world_complete_store(world, 2);
+        /* The driver writes all batches that it has in one commit. */
+        for (uint32_t left = world->nodes[2].tokens_count; left > 0; left--)
+            world_complete_store(world, 2);
         world_run(world);
     }
     /* The first window would take two commits for every four chunks behind it. */

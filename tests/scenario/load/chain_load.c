@@ -330,7 +330,24 @@ START_TEST(a_slow_disk_stores_all_that_waits_in_its_next_commit)
 }
 END_TEST
 
-SUITE_MAIN("chain_load", a_slow_disk_stores_all_that_waits_in_its_next_commit,
+START_TEST(chunks_reach_a_slow_disk_while_its_commit_is_open)
+{
+    struct world *world = world_new(1, 1);
+    world->nodes[1].disk_wait_us = 300000;
+    world_row_push(world, 0, "1", 0);
+    world_advance(world, SECOND);
+    world->nodes[1].are_stores_held = true;
+    for (uint32_t i = 0; i < 5; i++) {
+        world_stage(world, 0, "key", 1, i, "chunk");
+        world_run(world);
+        ck_assert_uint_eq(world->nodes[1].tokens_count, i + 1);
+    }
+    world_free(world);
+}
+END_TEST
+
+SUITE_MAIN("chain_load", chunks_reach_a_slow_disk_while_its_commit_is_open,
+           a_slow_disk_stores_all_that_waits_in_its_next_commit,
            a_client_learns_the_wait_for_the_slowest_disk_of_the_chain,
            a_neighbour_that_is_not_heard_is_reported_soon, a_neighbour_that_is_heard_gets_seconds,
            a_queue_that_moves_is_waited_for_until_it_stops,

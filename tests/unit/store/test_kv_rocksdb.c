@@ -221,6 +221,44 @@ START_TEST(database_with_other_families_is_not_ours)
 }
 END_TEST
 
+struct growth {
+    struct kv kv;
+    size_t count;
+};
+
+/* Offers three batches, one at a time. None is visible before the write ends. */
+static size_t grow_by_one(void *context)
+{
+    struct growth *growth = context;
+    struct buf *value = NULL;
+    ck_assert_int_eq(kv_get(&growth->kv, 0, slice_of_text("a"), &value), ERR_OK);
+    ck_assert_ptr_null(value);
+    return growth->count < 3 ? ++growth->count : growth->count;
+}
+
+START_TEST(batches_that_join_a_write_are_applied_in_order)
+{
+    static const char *const values[] = {"1", "2", "3"};
+    struct kv_store *store = must_open(true);
+    struct kv_batch *batches[3];
+    for (size_t i = 0; i < 3; i++) {
+        batches[i] = kv_batch_new();
+        kv_batch_put(batches[i], 0, slice_of_text("a"), slice_of_text(values[i]), NULL);
+    }
+    struct growth growth = {.kv = kv_store_interface(store), .count = 1};
+    ck_assert_int_eq(kv_store_write_growing(store, (const struct kv_batch *const *)batches, 1,
+                                            grow_by_one, &growth, NULL, 0),
+                     ERR_OK);
+    struct buf *value = NULL;
+    ck_assert_int_eq(kv_get(&growth.kv, 0, slice_of_text("a"), &value), ERR_OK);
+    ck_assert(slice_equal(buf_slice(value), slice_of_text("3")));
+    buf_unref(value);
+    for (size_t i = 0; i < 3; i++)
+        kv_batch_free(batches[i]);
+    kv_store_close(store);
+}
+END_TEST
+
 START_TEST(several_batches_are_one_atomic_write)
 {
     struct kv_store *store = must_open(true);
@@ -488,6 +526,7 @@ int main(void)
     tcase_add_test(tcase, second_opening_is_busy);
     tcase_add_test(tcase, database_with_other_families_is_not_ours);
     tcase_add_test(tcase, several_batches_are_one_atomic_write);
+    tcase_add_test(tcase, batches_that_join_a_write_are_applied_in_order);
     tcase_add_test(tcase, synced_write_survives_kill);
     tcase_add_test(tcase, rows_survive_flush_compaction_and_range_delete);
     tcase_add_test(tcase, reclaiming_writes_no_more_than_it_is_worth);

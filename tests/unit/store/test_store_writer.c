@@ -416,6 +416,36 @@ START_TEST(who_waits_for_the_disk_is_seen_and_counted)
 }
 END_TEST
 
+/* Takes what is queued once it is let in, as a commit that stays open does. */
+static enum err growing_write(void *context, const struct kv_batch *const *batches, size_t count,
+                              bool sync)
+{
+    enum err err = fake_write(context, batches, count, sync);
+    size_t grown = store_writer_grow(writer, 1000);
+    return err == ERR_OK && grown > count
+               ? fake_write(context, batches + count, grown - count, false)
+               : err;
+}
+
+START_TEST(a_write_takes_further_batches_up_to_the_bound_of_a_group)
+{
+    struct store_done done[4];
+    store_writer_free(writer);
+    start_writing(growing_write, 3, 1 << 20);
+    hold(true);
+    submit(1, true);
+    wait_until_inside();
+    for (uint64_t number = 2; number <= 4; number++)
+        submit(number, true);
+    hold(false);
+    take(done, 4);
+    ck_assert_uint_eq(fake.syncs, 2);
+    ck_assert_uint_eq(fake.largest_group, 2);
+    for (uint64_t i = 0; i < 4; i++)
+        ck_assert(done[i].token == i + 1 && fake.seen[i] == i + 1);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("store_writer");
@@ -426,6 +456,7 @@ int main(void)
     tcase_add_test(tcase, a_group_without_a_wish_to_sync_is_not_synced);
     tcase_add_test(tcase, one_wish_to_sync_syncs_the_group);
     tcase_add_test(tcase, groups_are_bounded);
+    tcase_add_test(tcase, a_write_takes_further_batches_up_to_the_bound_of_a_group);
     tcase_add_test(tcase, a_batch_larger_than_a_group_is_written_alone);
     tcase_add_test(tcase, a_failed_write_is_never_retried_and_ends_everything);
     tcase_add_test(tcase, no_space_is_told_as_such_and_keeps_the_prefix);

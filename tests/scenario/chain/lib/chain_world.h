@@ -16,7 +16,7 @@ enum {
     WORLD_NODES = 6, /* numbered from 1 */
     WORLD_SILENT_NODES_MAX = 12,
     WORLD_CHAINS = 8,
-    WORLD_STORES = 8,
+    WORLD_STORES = 16,
     WORLD_STRIPES_LISTED = 8,
     WORLD_BUCKET = 1,
     WORLD_HISTORY_MS = 20000,
