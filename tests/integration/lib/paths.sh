@@ -3,7 +3,7 @@
 #
 #   $here         the folder of the running script
 #   $repository   the top of the source tree
-#   PYTHONPATH    has this folder, so Python in any folder can import s3_signer and s3_harness
+#   PYTHONPATH    has this folder and tests/lib, so Python in any folder can import their modules
 here=$(cd "$(dirname "$0")" && pwd)
 repository=$(cd "$(dirname "${BASH_SOURCE[0]}")/../../.." && pwd)
-export PYTHONPATH=$repository/tests/integration/lib${PYTHONPATH:+:$PYTHONPATH} PYTHONDONTWRITEBYTECODE=1
+export PYTHONPATH=$repository/tests/integration/lib:$repository/tests/lib${PYTHONPATH:+:$PYTHONPATH} PYTHONDONTWRITEBYTECODE=1
