@@ -25,7 +25,8 @@ struct source {
     uint8_t tries;
     bool is_outgoing;
     bool is_complete;
-    bool is_guess; /* the map does not name it for the slot */
+    bool is_guess;      /* the map does not name it for the slot */
+    bool is_asked_once; /* a guess that was late before */
     enum source_state state;
     uint64_t asked_us; /* for the first time */
     uint64_t sent_us;  /* for the last time */
@@ -116,7 +117,7 @@ static uint64_t first_wait_us(const struct cn_core *core)
 
 static void ask(struct cn_core *core, const struct fetch *fetch, struct source *source)
 {
-    if (source->tries == TRIES) {
+    if (source->tries == (source->is_asked_once ? 1 : TRIES)) {
         source->state = source->is_guess ? SOURCE_SILENT : SOURCE_AWAY;
         return;
     }
@@ -320,13 +321,13 @@ static void add_guesses(const struct cn_core *core, struct fetch *fetch,
 {
     size_t cursor = 0;
     for (const struct cn_peer *peer; (peer = map_next(&core->peers, &cursor, NULL)) != NULL;) {
-        bool may_answer = peer->is_alive && !was_late(core, peer->node);
         if (peer->node != slot->node && peer->node != slot->outgoing)
             fetch->sources[fetch->sources_count++] =
                 (struct source){.node = peer->node,
                                 .slot = fetch->slot,
                                 .is_guess = true,
-                                .state = may_answer ? SOURCE_UNASKED : SOURCE_SILENT};
+                                .is_asked_once = was_late(core, peer->node),
+                                .state = peer->is_alive ? SOURCE_UNASKED : SOURCE_SILENT};
     }
 }
 

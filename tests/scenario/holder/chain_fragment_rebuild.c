@@ -503,6 +503,26 @@ START_TEST(a_lost_fragment_is_found_on_a_former_holder_that_has_another_slot)
 }
 END_TEST
 
+/* Its hand-back is refused while another slot is incomplete, so only the search can help. */
+START_TEST(a_former_holder_that_was_silent_is_asked_in_the_next_round)
+{
+    group_begin(GROUP_RUN);
+    group_lose(1, 1);
+    group_lose(1, 2);
+    group.is_lost[WIRE_FRAGMENT_GET][1] = true;
+    group_assign(0, GROUP_SPARE);
+    group_wait(1);
+    group_assign(3, 1);
+    group_complete(0);
+    group_wait(4);
+    group.is_lost[WIRE_FRAGMENT_GET][1] = false;
+    ck_assert_uint_eq(group_intact(GROUP_SPARE, 0), GROUP_RUN - 1);
+    group_wait(4);
+    ck_assert_uint_eq(group_intact(GROUP_SPARE, 0), GROUP_RUN);
+    group_end();
+}
+END_TEST
+
 START_TEST(a_stripe_is_lost_only_when_every_node_has_answered)
 {
     const struct wire_fate_ask *ask = &group.last[WIRE_FATE_ASK].u.fate_ask;
@@ -576,5 +596,6 @@ SUITE_MAIN("chain_fragment_rebuild",
            a_holder_that_misses_a_called_off_move_rebuilds_again,
            two_slots_are_rebuilt_together_over_a_bad_network,
            a_stripe_that_a_set_aside_copy_may_need_waits_for_the_former_holder,
+           a_former_holder_that_was_silent_is_asked_in_the_next_round,
            fetches_on_a_full_link_are_not_repeated,
            a_holder_reads_a_fragment_once_for_all_copies_of_a_request)
