@@ -5,9 +5,13 @@
 #include <pthread.h>
 #include <stdatomic.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
+#include "base/contract.h"
+#include "base/list.h"
 #include "base/system/clock.h"
 #include "base/system/disk_read.h"
+#include "base/text.h"
 
 #define SECOND_US UINT64_C(1000000)
 
@@ -39,7 +43,18 @@ struct failure {
     uint64_t until_us;
 };
 
+/* A read that is in progress. */
+struct read {
+    struct list_node link;
+    pread_fn *system_pread;
+    int fd;
+    uint64_t offset;
+    size_t length;
+};
+
 static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
+static pthread_cond_t read_has_ended = PTHREAD_COND_INITIALIZER;
+static struct list_node reads = {&reads, &reads};
 static struct failure failures[FAILED_READS_MAX];
 static atomic_uint count; /* changed with the mutex held */
 static _Atomic uint64_t total;
@@ -121,10 +136,8 @@ static void make_room(void)
 }
 
 /* A failure that overlaps one whose pause is over is taken for the same sector. */
-static void remember(struct failure failure, uint64_t begun_us, uint64_t now_us)
+static void remember(struct failure failure, uint64_t begun_us)
 {
-    failure.pause_us =
-        at_most((now_us - begun_us) * FAILED_READ_PAUSE_TIMES, FAILED_READ_FIRST_MAX_S);
     for (unsigned i = count; i-- > 0;) {
         const struct failure *old = &failures[i];
         if (old->scope == SCOPE_NONE || !overlap(&old->range, &failure.range))
@@ -136,7 +149,7 @@ static void remember(struct failure failure, uint64_t begun_us, uint64_t now_us)
         if (is_repeated)
             drop(i);
     }
-    failure.until_us = now_us + failure.pause_us;
+    failure.until_us = clock_monotonic_us() + failure.pause_us;
     make_room();
     failures[count++] = failure;
 }
@@ -171,27 +184,59 @@ static int refusal_of(int fd, uint64_t offset, size_t length, bool *ret_is_file_
     return number;
 }
 
-static void note_failure(int fd, uint64_t offset, size_t length, bool is_exact, uint64_t begun_us)
+/* Reads the range again, block by block and past the page cache, and narrows it to the first block
+ * that fails. That stalls the disk once more, instead of twice or more for every other request that
+ * contains the block. False: the block was not found. */
+static bool find_block(const struct read *read, struct range *range)
+{
+    _Alignas(DISK_BLOCK_BYTES) uint8_t bytes[DISK_BLOCK_BYTES];
+    char path[32];
+    text_format(path, sizeof path, "/proc/self/fd/%d", read->fd);
+    int fd = open(path, O_RDONLY | O_CLOEXEC | O_DIRECT);
+    if (fd < 0)
+        return false;
+    (void)posix_fadvise(fd, 0, 0, POSIX_FADV_RANDOM); /* some file systems ignore O_DIRECT */
+    bool is_found = false;
+    for (uint64_t block = range->first; !is_found && block <= range->last; block++) {
+        bool is_file_bad = false;
+        uint64_t offset = block * DISK_BLOCK_BYTES;
+        is_found = refusal_of(fd, offset, sizeof bytes, &is_file_bad) != 0;
+        if (!is_found && read->system_pread(fd, bytes, sizeof bytes, (off_t)offset) < 0) {
+            is_found = disk_read_is_damage(errno);
+            total += is_found;
+        }
+        if (is_found)
+            range->first = range->last = block;
+    }
+    close(fd);
+    return is_found;
+}
+
+static void note_failure(const struct read *read, bool is_exact, uint64_t begun_us)
 {
     struct failure failure = {.number = errno};
-    uint64_t now_us = clock_monotonic_us();
-    if (disk_read_is_damage(failure.number) && now_us - begun_us >= FAILED_READ_SLOW_US &&
-        range_of(fd, offset, length, &failure.range)) {
-        failure.scope = is_direct(fd) ? SCOPE_DIRECT : is_exact ? SCOPE_ALL : SCOPE_NONE;
-        (void)pthread_mutex_lock(&mutex);
-        remember(failure, begun_us, now_us);
-        (void)pthread_mutex_unlock(&mutex);
+    uint64_t took_us = clock_monotonic_us() - begun_us;
+    if (disk_read_is_damage(failure.number) && took_us >= FAILED_READ_SLOW_US &&
+        range_of(read->fd, read->offset, read->length, &failure.range)) {
         total++;
+        failure.scope = is_direct(read->fd) ? SCOPE_DIRECT : is_exact ? SCOPE_ALL : SCOPE_NONE;
         if (failure.scope != SCOPE_DIRECT) /* or each block of its folio would fail as slowly */
-            disk_read_forget(fd, offset, length);
+            disk_read_forget(read->fd, read->offset, read->length);
+        bool is_known = failure.scope != SCOPE_NONE && failure.range.first == failure.range.last;
+        if (!is_known && find_block(read, &failure.range) && failure.scope == SCOPE_NONE)
+            failure.scope = SCOPE_ALL;
+        failure.pause_us = at_most(took_us * FAILED_READ_PAUSE_TIMES, FAILED_READ_FIRST_MAX_S);
+        (void)pthread_mutex_lock(&mutex);
+        remember(failure, begun_us);
+        (void)pthread_mutex_unlock(&mutex);
     }
     errno = failure.number;
 }
 
-ssize_t failed_reads_pread(pread_fn *system_pread, int fd, void *into, size_t length, off_t offset)
+static ssize_t read_unless_known(const struct read *read, void *into)
 {
     bool is_file_bad = false;
-    int number = refusal_of(fd, (uint64_t)offset, length, &is_file_bad);
+    int number = refusal_of(read->fd, read->offset, read->length, &is_file_bad);
     if (number != 0) {
         errno = number;
         return -1;
@@ -199,18 +244,50 @@ ssize_t failed_reads_pread(pread_fn *system_pread, int fd, void *into, size_t le
     /* Without read-ahead, the kernel touches only the blocks that are asked for. So no neighbour
      * leads it to the bad sector, and a failure is that of this very range. */
     if (is_file_bad)
-        (void)posix_fadvise(fd, 0, 0, POSIX_FADV_RANDOM);
+        (void)posix_fadvise(read->fd, 0, 0, POSIX_FADV_RANDOM);
     uint64_t begun_us = clock_monotonic_us();
-    ssize_t got = system_pread(fd, into, length, offset);
+    ssize_t got = read->system_pread(read->fd, into, read->length, (off_t)read->offset);
     struct range range;
     if (got < 0) {
-        note_failure(fd, (uint64_t)offset, length, is_file_bad, begun_us);
-    } else if (is_file_bad && range_of(fd, (uint64_t)offset, (size_t)got, &range)) {
-        bool was_direct = is_direct(fd);
+        note_failure(read, is_file_bad, begun_us);
+    } else if (is_file_bad && range_of(read->fd, read->offset, (size_t)got, &range)) {
+        bool was_direct = is_direct(read->fd);
         (void)pthread_mutex_lock(&mutex);
         note_success(&range, was_direct);
         (void)pthread_mutex_unlock(&mutex);
     }
+    return got;
+}
+
+static bool overlaps_another(const struct read *read)
+{
+    LIST_FOREACH (link, &reads) {
+        const struct read *other = CONTAINER_OF(link, struct read, link);
+        if (other->fd == read->fd && other->offset < read->offset + read->length &&
+            read->offset < other->offset + other->length)
+            return true;
+    }
+    return false;
+}
+
+/* Reads of the same bytes take turns. The kernel would have each thread wait for the page too, but
+ * after a failure it would let each of them try the disk again. */
+ssize_t failed_reads_pread(pread_fn *system_pread, int fd, void *into, size_t length, off_t offset)
+{
+    struct read read = {
+        .system_pread = system_pread, .fd = fd, .offset = (uint64_t)offset, .length = length};
+    (void)pthread_mutex_lock(&mutex);
+    while (overlaps_another(&read))
+        (void)pthread_cond_wait(&read_has_ended, &mutex);
+    list_append(&reads, &read.link);
+    (void)pthread_mutex_unlock(&mutex);
+    ssize_t got = read_unless_known(&read, into);
+    int number = errno;
+    (void)pthread_mutex_lock(&mutex);
+    list_remove(&read.link);
+    (void)pthread_mutex_unlock(&mutex);
+    (void)pthread_cond_broadcast(&read_has_ended);
+    errno = number;
     return got;
 }
 

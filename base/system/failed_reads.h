@@ -1,9 +1,9 @@
 /* The slow reads that have failed in this process, so that a bad sector is not read again and again
  * (R200). A hard disk needs seconds to fail a read, and does nothing else meanwhile.
  *
- * It remembers requests, not sectors. A read is refused only if it covers every block of one that
- * has failed, so it would have met the same sector; whatever lies beside that sector stays
- * readable. After a pause, which doubles each time, the next such read goes to the disk again.
+ * It looks for the block that has failed, and remembers the whole request only if it finds none. A
+ * read is refused only if it covers all that is remembered of a failure, so whatever lies beside
+ * the sector stays readable. After a pause, which doubles each time, such a read goes to the disk.
  *
  * For any thread. Nothing is remembered unless a program sends its reads through
  * failed_reads_pread(). */

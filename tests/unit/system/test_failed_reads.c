@@ -1,6 +1,8 @@
 /* The memory of failed reads, over a disk and a clock that the test controls. */
 #include <errno.h>
 #include <fcntl.h>
+#include <pthread.h>
+#include <stdatomic.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -16,14 +18,15 @@ enum { BLOCK = DISK_BLOCK_BYTES, BAD_BLOCK = 10, BLOCKS_MAX = 32 };
 
 static char directory[100];
 static char path[120];
-static int file;
-static int direct_file = -1; /* pretends to have O_DIRECT, which not every file system has */
-static uint64_t now_us = SECOND_US;
+static int file; /* every other descriptor pretends to have O_DIRECT */
+static bool refuses_direct;
+static _Atomic uint64_t now_us = SECOND_US;
 static uint64_t failure_us = 3 * SECOND_US;
 static int failure_number = EIO;
 static off_t bad_block = BAD_BLOCK;
 static bool is_cached; /* the page cache has the bad block */
-static unsigned failed;
+static atomic_uint failed;
+static atomic_uint readers_to_come; /* a failure lasts until they are in the disk, or wait */
 /* A folio around the bad block that could not be read. It fails as a whole until it is dropped. */
 static off_t folio_first, folio_blocks;
 
@@ -31,6 +34,32 @@ static off_t folio_first, folio_blocks;
 uint64_t __wrap_clock_monotonic_us(void);
 int __wrap_fcntl(int fd, int command, ...);
 int __wrap_posix_fadvise(int fd, off_t offset, off_t length, int advice);
+int __wrap_open(const char *name, int flags, ...);
+int __wrap_pthread_cond_wait(pthread_cond_t *condition, pthread_mutex_t *mutex);
+int __real_pthread_cond_wait(pthread_cond_t *condition, pthread_mutex_t *mutex);
+
+int __wrap_open(const char *name, int flags, ...)
+{
+    if ((flags & O_DIRECT) != 0 && refuses_direct) {
+        errno = EINVAL;
+        return -1;
+    }
+    return openat(AT_FDCWD, name, flags & ~O_DIRECT, 0600);
+}
+
+static void arrive(void)
+{
+    static _Thread_local bool has_arrived;
+    if (!has_arrived && readers_to_come > 0)
+        readers_to_come--;
+    has_arrived = true;
+}
+
+int __wrap_pthread_cond_wait(pthread_cond_t *condition, pthread_mutex_t *mutex)
+{
+    arrive();
+    return __real_pthread_cond_wait(condition, mutex);
+}
 
 uint64_t __wrap_clock_monotonic_us(void)
 {
@@ -40,7 +69,7 @@ uint64_t __wrap_clock_monotonic_us(void)
 int __wrap_fcntl(int fd, int command, ...)
 {
     ck_assert_int_eq(command, F_GETFL);
-    return fd == direct_file ? O_DIRECT : 0;
+    return fd == file ? 0 : O_DIRECT;
 }
 
 int __wrap_posix_fadvise(int fd, off_t offset, off_t length, int advice)
@@ -59,11 +88,14 @@ int __wrap_posix_fadvise(int fd, off_t offset, off_t length, int advice)
 static ssize_t disk(int fd, void *into, size_t length, off_t offset)
 {
     (void)into;
-    off_t first = folio_blocks > 0 ? folio_first : bad_block;
-    off_t blocks = folio_blocks > 0 ? folio_blocks : 1;
-    if ((is_cached && fd != direct_file) || offset >= (first + blocks) * BLOCK ||
+    bool is_in_folio = folio_blocks > 0 && fd == file;
+    off_t first = is_in_folio ? folio_first : bad_block;
+    off_t blocks = is_in_folio ? folio_blocks : 1;
+    if ((is_cached && fd == file) || offset >= (first + blocks) * BLOCK ||
         offset + (off_t)length <= first * BLOCK)
         return (ssize_t)length;
+    for (arrive(); readers_to_come > 0;)
+        (void)sched_yield();
     failed++;
     now_us += failure_us;
     errno = failure_number;
@@ -97,7 +129,7 @@ static void end(void)
     temp_directory_remove(directory);
 }
 
-/* The first failure may be that of the kernel's read-ahead. */
+/* The disk fails the read, and once more in the search for the block. */
 static void fail_twice(void)
 {
     ck_assert(!reads(file, 8, 4) && !reads(file, 8, 4));
@@ -123,8 +155,42 @@ START_TEST(blocks_beside_the_bad_one_stay_readable)
     begin();
     fail_twice();
     ck_assert(reads(file, 8, 2) && reads(file, 11, 4));
+    ck_assert(!reads(file, BAD_BLOCK, 1) && !reads(file, 9, 2));
+    ck_assert_uint_eq(failed, 0);
+    end();
+}
+END_TEST
+
+START_TEST(without_direct_reads_the_request_is_remembered)
+{
+    begin();
+    refuses_direct = true;
+    fail_twice();
+    ck_assert(!reads(file, 8, 4) && reads(file, 8, 2) && failed == 0);
     ck_assert(!reads(file, BAD_BLOCK, 1) && !reads(file, BAD_BLOCK, 1) && !reads(file, 9, 2));
     ck_assert_uint_eq(failed, 1);
+    end();
+}
+END_TEST
+
+static void *read_bad_block(void *ret_is_read)
+{
+    *(bool *)ret_is_read = failed_reads_pread(disk, file, NULL, (size_t)4 * BLOCK, 8L * BLOCK) >= 0;
+    return NULL;
+}
+
+START_TEST(threads_that_read_one_sector_together_share_its_failure)
+{
+    enum { THREADS = 8 };
+    pthread_t threads[THREADS];
+    bool is_read[THREADS];
+    begin();
+    readers_to_come = THREADS;
+    for (unsigned i = 0; i < THREADS; i++)
+        ck_assert_int_eq(pthread_create(&threads[i], NULL, read_bad_block, &is_read[i]), 0);
+    for (unsigned i = 0; i < THREADS; i++)
+        ck_assert(pthread_join(threads[i], NULL) == 0 && !is_read[i]);
+    ck_assert_uint_eq(failed, 2);
     end();
 }
 END_TEST
@@ -150,9 +216,9 @@ START_TEST(the_pause_doubles_up_to_its_limit)
     uint64_t pause_us = FAILED_READ_PAUSE_TIMES * failure_us;
     for (unsigned round = 0; round < 10; round++) {
         now_us += pause_us - 1;
-        ck_assert(!reads(file, 8, 4) && failed == round);
+        ck_assert(!reads(file, BAD_BLOCK, 1) && failed == round);
         now_us++;
-        ck_assert(!reads(file, 8, 4) && failed == round + 1);
+        ck_assert(!reads(file, BAD_BLOCK, 1) && failed == round + 1);
         ck_assert(!failed_reads_are_unconfirmed());
         pause_us *= 2;
         if (pause_us > FAILED_READ_PAUSE_MAX_S * SECOND_US)
@@ -190,13 +256,13 @@ END_TEST
 START_TEST(a_failure_of_the_device_leaves_the_cached_copy_readable)
 {
     begin();
-    direct_file = dup(file);
+    int direct_file = dup(file);
     is_cached = true;
     ck_assert(!reads(direct_file, 8, 4) && reads(file, 8, 4) && !reads(direct_file, 8, 4));
-    ck_assert_uint_eq(failed, 1);
+    ck_assert_uint_eq(failed, 2);
     is_cached = false;
     ck_assert(!reads(file, 8, 4) && !reads(file, 8, 4));
-    ck_assert_uint_eq(failed, 2);
+    ck_assert_uint_eq(failed, 3);
     end();
 }
 END_TEST
@@ -258,5 +324,7 @@ SUITE_MAIN("failed_reads", a_read_that_covers_a_failed_one_does_not_reach_the_di
            a_range_that_reads_again_is_forgotten, a_range_that_is_written_again_is_forgotten,
            a_failure_of_the_device_leaves_the_cached_copy_readable,
            quick_failures_and_shortages_are_not_remembered,
+           without_direct_reads_the_request_is_remembered,
+           threads_that_read_one_sector_together_share_its_failure,
            a_new_file_does_not_inherit_the_failures_of_its_inode,
            a_full_table_keeps_the_newest_failures)
