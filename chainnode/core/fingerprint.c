@@ -106,13 +106,14 @@ static uint64_t mix_source(uint64_t hash, const struct cn_source *source)
     hash = mix_origin(mix_origin(mix(hash, source->sync), source->base), source->acked);
     hash = mix(mix(mix(hash, source->next_number), source->acked_number), source->step);
     hash = mix(mix(mix(hash, source->sent), source->durable), source->marked_committed);
+    hash = mix(hash, source->extra_ranges);
     for (unsigned i = 0; i < CN_SYNC_WINDOW; i++)
         hash = mix(mix_origin(hash, source->window[i].items.as_of), source->window[i].sent_as);
     return mix(hash, flag(source->is_accepted, 0) | flag(source->is_all_sent, 1) |
                          flag(source->is_bulk_durable, 2) | flag(source->is_handover, 3) |
                          flag(source->is_synced, 4) | 32 | flag(source->is_full, 6) |
                          flag(source->is_comparing, 7) | flag(source->is_echoed, 8) |
-                         flag(source->only_deletes, 9) | flag(source->is_disk_bound, 10));
+                         flag(source->only_deletes, 9));
 }
 
 static uint64_t mix_target(uint64_t hash, const struct cn_target *target)

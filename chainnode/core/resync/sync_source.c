@@ -1,5 +1,6 @@
 #include "chainnode/core/resync/sync_source.h"
 
+#include "base/generic/u64.h"
 #include "base/hash.h"
 #include "chainnode/core/format/rows_codec.h"
 #include "chainnode/core/format/rows_sum.h"
@@ -310,8 +311,15 @@ static bool takes_ranges(const struct cn_source *source)
 
 static bool has_window_room(const struct cn_source *source)
 {
-    uint64_t ranges = source->is_disk_bound ? CN_SYNC_WINDOW : CN_SYNC_WINDOW_USUAL;
+    uint64_t ranges = (uint64_t)CN_SYNC_WINDOW_USUAL + source->extra_ranges;
     return source->next_number - 1 - source->acked_number < ranges;
+}
+
+/* D228: ranges that are acknowledged together have waited at the joiner's disk. */
+static void adapt_window(struct cn_source *source, uint64_t acked)
+{
+    uint64_t extra = acked > 1 ? source->extra_ranges + acked : source->extra_ranges / 2U;
+    source->extra_ranges = (uint8_t)u64_min(extra, CN_SYNC_WINDOW - CN_SYNC_WINDOW_USUAL);
 }
 
 bool cn_source_is_reading(const struct cn_chain *chain)
@@ -630,7 +638,7 @@ void cn_recv_sync_ack(struct cn_core *core, const struct cn_event *event)
         send_difference(core, chain, ack->differs, buf_slice(event->message->payload));
     if (ack->number > source->acked_number) {
         cn_pace_acked(core, chain);
-        source->is_disk_bound = ack->number > source->acked_number + 1;
+        adapt_window(source, ack->number - source->acked_number);
         source->acked_number = ack->number;
         source->range_us = core->now_us;
     }

@@ -51,7 +51,7 @@ struct cn_predecessor {
 };
 
 enum {
-    CN_SYNC_WINDOW = 8,            /* ranges in flight to a joiner whose disk is the limit */
+    CN_SYNC_WINDOW = 16,           /* ranges in flight to a joiner whose disk is the limit */
     CN_SYNC_WINDOW_USUAL = 4,      /* ranges in flight otherwise; older releases drop any more */
     CN_SYNC_RANGE_BYTES = 524288,  /* rows of one range; one larger row travels alone */
     CN_SYNC_HANDOVER_ENTRIES = 64, /* lag of the joiner at which phase 2 begins */
@@ -98,7 +98,7 @@ struct cn_source {
     bool has_sums;         /* the copy brings sums: proof.ranges are current */
     bool is_comparing;     /* ranges are offered to the joiner (R45) */
     bool is_echoed;        /* the joiner tells what was lost: nothing is repeated by the clock */
-    bool is_disk_bound;    /* the joiner's last commit stored several ranges (D228) */
+    uint8_t extra_ranges;  /* in flight beyond the usual, for the joiner's disk (D228) */
     bool is_joiner_proven; /* it has come to the sum of this member */
     uint32_t range;        /* of proof.ranges: the next to be sent */
     uint32_t probe;        /* the one that is being read; beyond `range` while a large one is cut */

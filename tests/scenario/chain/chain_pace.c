@@ -190,7 +190,7 @@ static bool hold_at_chunks(struct world *world, const struct world_message *mess
 
 START_TEST(chunks_that_arrive_during_a_commit_share_the_next_one)
 {
-    enum { CHUNKS = 24, CHUNK_BYTES = 300000, FIRST_WINDOW = 4 };
+    enum { CHUNKS = 64, CHUNK_BYTES = 300000, FIRST_WINDOW = 4 };
     static char chunk[CHUNK_BYTES + 1];
     struct world *world = filled(0);
     memset(chunk, 'c', CHUNK_BYTES);
@@ -217,8 +217,8 @@ START_TEST(chunks_that_arrive_during_a_commit_share_the_next_one)
             world_complete_store(world, 2);
         world_run(world);
     }
-    /* The first window would take two commits for every four chunks behind it. */
-    ck_assert_uint_lt(commits, (CHUNKS - FIRST_WINDOW) / 2);
+    /* A window takes two commits, so one of eight ranges would need more. */
+    ck_assert_uint_lt(commits, (CHUNKS - FIRST_WINDOW) / 4 - 2);
     world->nodes[2].are_stores_held = false;
     world_advance(world, 500000);
     expect_synced(world);
