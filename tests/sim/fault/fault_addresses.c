@@ -91,6 +91,15 @@ void fault_addresses_end(struct world *world)
         refresh_names(world, NULL, 0);
 }
 
+/* A removed master that still runs has no links, so it learns no addresses. */
+static bool is_member(const struct server_status *status, uint32_t id)
+{
+    for (uint32_t i = 0; i < status->masters_count; i++)
+        if (status->masters[i].master == id)
+            return true;
+    return false;
+}
+
 bool fault_addresses_are_right(struct world *world, struct text *ret_wrong)
 {
     text_clear(ret_wrong);
@@ -99,7 +108,9 @@ bool fault_addresses_are_right(struct world *world, struct text *ret_wrong)
         struct server_status status = {0};
         if (server != NULL)
             server_status(server, &status);
-        for (uint32_t i = 0; status.leader != 0 && i < status.masters_count; i++) {
+        if (status.leader == 0 || !is_member(&status, id))
+            continue;
+        for (uint32_t i = 0; i < status.masters_count; i++) {
             const struct wire_master_info *info = &status.masters[i];
             const struct sim_process *other = process_find(world, SIM_MASTER, info->master);
             /* With another disk it is not that member, and proves nothing (D11). */
