@@ -5,6 +5,8 @@
 
 #include "chainnode/core/types/cn_internal.h"
 
+enum { CN_SLOW_CHAIN_PENDING_BYTES = 48 << 20 };
+
 static inline bool cn_write_window_fits(const struct cn_core *core, uint64_t value_bytes)
 {
     const struct cn_write_window *window = &core->write_window;
@@ -17,6 +19,15 @@ static inline uint32_t cn_disk_wait_us(const struct cn_core *core, const struct 
 {
     uint32_t below_us = chain->successor.disk_wait_us;
     return core->disk_wait_us > below_us ? core->disk_wait_us : below_us;
+}
+
+/* R195: at a slow disk, a client's whole window of two commits waits at the head. It may all be for
+ * one chain, and must leave room for small writes. */
+static inline uint64_t cn_chain_pending_bytes_max(const struct cn_core *core,
+                                                  const struct cn_chain *chain)
+{
+    return cn_disk_wait_us(core, chain) > CN_SLOW_DISK_US ? CN_SLOW_CHAIN_PENDING_BYTES
+                                                          : BOUND_CHAIN_PENDING_BYTES;
 }
 
 /* A head has ordered the entry. */

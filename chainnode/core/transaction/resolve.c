@@ -10,6 +10,7 @@
 #include "chainnode/core/state/intents.h"
 #include "chainnode/core/state/keys.h"
 #include "chainnode/core/state/state.h"
+#include "chainnode/core/state/write_window.h"
 #include "chainnode/core/types/spaces.h"
 #include "chainnode/core/write/admission.h"
 #include "chainnode/core/write/recv_multipart.h"
@@ -24,7 +25,7 @@ bool cn_txn_may_order(const struct cn_core *core, const struct cn_chain *chain)
            chain->txns.state == CN_TXNS_COMPLETE && core->map_version >= chain->row.version &&
            (chain->role != CN_ROLE_HEAD || chain->successor.is_known) &&
            chain->applied.lsn - chain->committed < (uint64_t)2 * BOUND_CHAIN_PENDING_ENTRIES &&
-           chain->uncommitted_bytes < (uint64_t)2 * BOUND_CHAIN_PENDING_BYTES &&
+           chain->uncommitted_bytes < 2 * cn_chain_pending_bytes_max(core, chain) &&
            !(core->is_full && PLANTED(R79_WAITS_FOR_SPACE));
 }
 

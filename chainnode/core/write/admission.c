@@ -238,7 +238,7 @@ static enum err room(const struct cn_core *core, const struct cn_chain *chain,
     if (chain->role == CN_ROLE_HEAD && !chain->successor.is_known)
         return ERR_NOT_READY;
     if (chain->applied.lsn - chain->committed >= BOUND_CHAIN_PENDING_ENTRIES ||
-        chain->uncommitted_bytes + payload > BOUND_CHAIN_PENDING_BYTES ||
+        chain->uncommitted_bytes + payload > cn_chain_pending_bytes_max(core, chain) ||
         core->bytes + payload > core->options.pending_bytes_max ||
         !cn_write_window_fits(core, payload))
         return ERR_BUSY;

@@ -8,8 +8,6 @@
 #include "client/core/state/upload.h"
 
 enum { PAUSE_MAX_US = 2000000, AVERAGED_VALUES = 4, FIRST_TURN_CHUNKS = 4 };
-/* A head refuses what exceeds its bound for one chain, small writes too. So they keep some room. */
-enum { CHAIN_BYTES_MAX = BOUND_CHAIN_PENDING_BYTES - BOUND_CHUNK_BYTES };
 
 /* ---- shares ---- */
 
@@ -92,22 +90,7 @@ static void forgive_debts(struct cl_core *core, struct window *window)
 
 /* ---- turns ---- */
 
-/* Only at a disk does a whole window wait at the head, rather than travel. */
-static bool fills_chain(const struct op *op, struct share share)
-{
-    const struct window *window = share.window;
-    if (window->flow.limit != FLOW_DISK || window->used + share.bytes <= CHAIN_BYTES_MAX)
-        return false;
-    uint64_t bytes = share.bytes;
-    LIST_FOREACH (node, &window->peer->requests) {
-        const struct request *request = CONTAINER_OF(node, struct request, by_peer);
-        if (request->window == window && request->op != op && request->op->chain == op->chain)
-            bytes += request->window_bytes;
-    }
-    return bytes > CHAIN_BYTES_MAX;
-}
-
-static bool has_room(struct cl_core *core, const struct op *op, struct share share)
+static bool has_room(struct cl_core *core, struct share share)
 {
     struct window *window = share.window;
     if (core->now_us < window->paused_until_us) {
@@ -116,7 +99,7 @@ static bool has_room(struct cl_core *core, const struct op *op, struct share sha
     }
     if (!flow_has_room(&window->flow, window->used, share.bytes))
         forgive_debts(core, window);
-    return flow_has_room(&window->flow, window->used, share.bytes) && !fills_chain(op, share);
+    return flow_has_room(&window->flow, window->used, share.bytes);
 }
 
 static void note_overload(const struct cl_core *core, struct op *op, const struct peer *peer)
@@ -169,7 +152,7 @@ enum window_entry window_enter(struct cl_core *core, struct op *op, struct peer 
         note_overload(core, op, peer);
         return WINDOW_TOO_LATE;
     }
-    if ((has_turn || list_is_empty(&window->ops)) && has_room(core, op, share))
+    if ((has_turn || list_is_empty(&window->ops)) && has_room(core, share))
         return WINDOW_ENTERED;
     op_wait(op, OP_WAIT_WINDOW);
     op->target = peer->id;
@@ -195,7 +178,7 @@ bool window_wake(struct cl_core *core)
         }
         struct op *op = CONTAINER_OF(list_first(&window->ops), struct op, window_node);
         /* A GET may have ceased to take a share while it waited. */
-        if (!has_room(core, op, (struct share){window, share_of(op, window->peer).bytes}))
+        if (!has_room(core, (struct share){window, share_of(op, window->peer).bytes}))
             continue;
         op->has_turn = true;
         op_wake(core, op);

@@ -241,13 +241,13 @@ START_TEST(a_resync_rests_after_a_slow_range_while_there_are_clients)
 END_TEST
 
 /* How many chunks node 1 admits while nothing commits; they then commit after `wait_us`. */
-static unsigned admitted_chunks(struct world *world, uint64_t upload, uint64_t wait_us)
+static unsigned admitted_of(struct world *world, unsigned most, uint64_t upload, uint64_t wait_us)
 {
     static char chunk[BOUND_CHUNK_BYTES + 1];
     unsigned count = 0;
     memset(chunk, 'c', BOUND_CHUNK_BYTES);
     world->nodes[2].are_stores_held = true;
-    for (; count < 12; count++) {
+    for (; count < most; count++) {
         uint64_t request = world_stage(world, 0, "key", upload, count, chunk);
         world_run(world);
         const struct wire_message *reply = world_reply(world, request);
@@ -267,10 +267,24 @@ START_TEST(a_head_admits_what_commits_in_time)
     struct world *world = world_new(2, 1);
     world_row_push(world, 0, "12", 0);
     world_advance(world, SECOND);
-    ck_assert_uint_eq(admitted_chunks(world, 1, 10ULL * SECOND), 12);
-    unsigned slow = admitted_chunks(world, 2, 0);
+    ck_assert_uint_eq(admitted_of(world, 12, 1, 10ULL * SECOND), 12);
+    unsigned slow = admitted_of(world, 12, 2, 0);
     ck_assert(slow >= 4 && slow <= 6);
-    ck_assert_uint_gt(admitted_chunks(world, 3, 0), slow + 3);
+    ck_assert_uint_gt(admitted_of(world, 12, 3, 0), slow + 3);
+    world_free(world);
+}
+END_TEST
+
+START_TEST(a_chain_with_a_slow_disk_admits_a_whole_window_and_more)
+{
+    struct world *world = world_new(2, 1);
+    world_row_push(world, 0, "12", 0);
+    world_advance(world, SECOND);
+    ck_assert_uint_eq(admitted_of(world, 60, 1, 0),
+                      15); /* an entry is a little larger than its chunk */
+    world->nodes[2].disk_wait_us = 300000;
+    ck_assert_uint_eq(admitted_of(world, 1, 2, 0), 1);
+    ck_assert_uint_eq(admitted_of(world, 60, 3, 0), 47);
     world_free(world);
 }
 END_TEST
@@ -346,7 +360,8 @@ START_TEST(chunks_reach_a_slow_disk_while_its_commit_is_open)
 }
 END_TEST
 
-SUITE_MAIN("chain_load", chunks_reach_a_slow_disk_while_its_commit_is_open,
+SUITE_MAIN("chain_load", a_chain_with_a_slow_disk_admits_a_whole_window_and_more,
+           chunks_reach_a_slow_disk_while_its_commit_is_open,
            a_slow_disk_stores_all_that_waits_in_its_next_commit,
            a_client_learns_the_wait_for_the_slowest_disk_of_the_chain,
            a_neighbour_that_is_not_heard_is_reported_soon, a_neighbour_that_is_heard_gets_seconds,

@@ -271,21 +271,7 @@ START_TEST(at_a_disk_uploads_take_turns_of_many_chunks)
 }
 END_TEST
 
-START_TEST(the_chunks_of_one_chain_leave_room_for_small_writes_at_its_head)
-{
-    struct bench *b = bench_new();
-    for (uint32_t i = 0; i < 90; i++)
-        stage(b, 1, i);
-    for (unsigned i = 0; i < 40; i++)
-        answer_from_disk(b, expect_sent(b, WIRE_STAGE));
-    ck_assert_uint_eq(count_sent(b, WIRE_STAGE),
-                      (BOUND_CHAIN_PENDING_BYTES / BOUND_CHUNK_BYTES) - 1);
-    bench_free(b);
-}
-END_TEST
-
 SUITE_MAIN("cl_window", at_a_disk_uploads_take_turns_of_many_chunks,
-           the_chunks_of_one_chain_leave_room_for_small_writes_at_its_head,
            a_short_upload_on_a_shared_slow_link_needs_one_turn,
            uploads_that_share_a_slow_link_send_one_chunk_at_a_time,
            what_is_beyond_the_window_waits_and_small_requests_pass_by,
