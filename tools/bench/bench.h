@@ -61,6 +61,7 @@ struct bench_settings {
     uint64_t range_bytes;
     uint64_t seed; /* differs between runs, so that one run does not warm the caches for the next */
     uint32_t first_key;
+    uint32_t generation;
     uint32_t skip;
     uint32_t operations; /* 0 = no limit */
 };

@@ -183,6 +183,13 @@ static enum args_outcome parse(int argc, char *const *argv, struct bench_setting
          .initial = "0",
          .maximum = 1000000000,
          .help = "mixed load: number of the first of its --keys keys"},
+        {.name = "generation",
+         .kind = ARGS_U32,
+         .value = &s->generation,
+         .initial = "0",
+         .maximum = VALUES_GENERATION_MAX,
+         .help = "mixed load: put and expect the values of this generation;\n"
+                 "reading a value of another one is an error"},
         {.name = "operations",
          .kind = ARGS_U32,
          .value = &s->operations,
@@ -220,9 +227,9 @@ static const char *prepare_mix(struct bench_settings *s)
 {
     s->seed = bench_now_ns();
     if (s->mix_text[0] == '\0')
-        return s->first_key == 0 && s->operations == 0 && s->skip == 0
+        return s->first_key == 0 && s->generation == 0 && s->operations == 0 && s->skip == 0
                    ? NULL
-                   : "--first-key, --operations and --skip need --mix";
+                   : "--first-key, --generation, --operations and --skip need --mix";
     if (!workload_mix_parse(s->mix_text, &s->mix))
         return "--mix takes put, get, range and delete with weights up to 1000000: put=1,get=9";
     if (s->mix.weights[BENCH_RANGE] > 0 && s->range_bytes > s->size_bytes)

@@ -7,6 +7,7 @@
 #include "tools/bench/keys.h"
 
 enum { OFFSETS = 1 << 20, BLOCK_BYTES = 4096, NONCE_START = 8, NONCE_END = 16 };
+_Static_assert((int)VALUES_GENERATION_MAX < OFFSETS, "no two generations share an offset");
 
 static uint64_t smaller(uint64_t a, uint64_t b)
 {
@@ -40,7 +41,7 @@ void values_release(struct values *values)
 
 static const uint8_t *pattern(const struct values *values, uint64_t key)
 {
-    return values->pool + bench_random(&key) % OFFSETS;
+    return values->pool + (bench_random(&key) + values->generation) % OFFSETS;
 }
 
 void values_make(const struct values *values, uint32_t key, uint64_t nonce, uint8_t *ret_value)

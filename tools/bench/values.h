@@ -1,8 +1,8 @@
 /* The names of a load's objects, and values that a later run can verify, in whole or in part.
  *
- * A value depends on its key's number. Each block of 4 KiB also holds a nonce of 8 bytes, which
- * differs for every put so that no server can deduplicate it. Verification skips the nonces, so it
- * does not notice an older value of the same key. */
+ * A value depends on its key's number and on a generation. Each block of 4 KiB also holds a nonce
+ * of 8 bytes, which differs for every put so that no server can deduplicate it. Verification skips
+ * the nonces, so it notices an older value of the same key only if that has another generation. */
 #ifndef CATENA_TOOLS_BENCH_VALUES_H
 #define CATENA_TOOLS_BENCH_VALUES_H
 
@@ -11,11 +11,12 @@
 
 #include "base/slice.h"
 
-enum { VALUES_NAME_SIZE = 40 };
+enum { VALUES_NAME_SIZE = 40, VALUES_GENERATION_MAX = 1000000 };
 
 struct values {
     uint64_t size_bytes;
-    uint8_t *pool; /* random bytes; each key's value begins at its own offset */
+    uint32_t generation; /* 0 after values_init; the owner may set it */
+    uint8_t *pool;       /* random bytes; each key's value begins at its own offset */
 };
 
 /* Repeatable bytes that do not compress. */

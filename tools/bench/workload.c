@@ -91,6 +91,7 @@ void workload_init(struct workload *workload, const struct bench_settings *setti
         workload->limit = settings->keys;
     if (operation != BENCH_MIXED)
         return;
+    workload->values.generation = settings->generation;
     workload->random = settings->seed;
     workload->keys.random = bench_random(&workload->random);
     workload->stride = scattering_stride(settings->keys);

@@ -27,6 +27,9 @@ check_loads() { # BUCKET KEY_PREFIX OPTION...
         bad "${load[@]}" --mix "$read" --first-key 10 --keys 30 --once --filled
         reports '.errors == 1 and (.first_error | contains("00000012"))'
     done
+    good "${load[@]}" --mix put --first-key 20 --keys 19 --once --generation 1
+    bad "${load[@]}" --mix get --first-key 20 --keys 20 --once --filled --generation 1
+    reports '.errors == 1 and (.first_error | contains("00000039"))'
     good "${load[@]}" --mix get,range,put,delete --keys 20 --operations 200
     reports '.operations == 200 and .missing > 0'
     good "$bin/catena-bench" --json --bucket "$bucket" "$@" --mix get --size 8MiB --keys 1 --once

@@ -25,6 +25,20 @@ START_TEST(every_wrong_byte_outside_the_nonces_is_found)
 }
 END_TEST
 
+START_TEST(a_value_matches_only_its_own_generation)
+{
+    struct values values;
+    uint8_t value[VALUE_BYTES] = {0};
+    values_init(&values, sizeof value);
+    values.generation = 3;
+    values_make(&values, 7, 12345, value);
+    for (values.generation = 0; values.generation <= VALUES_GENERATION_MAX; values.generation++)
+        if (values_match(&values, 7, 0, slice_of(value, sizeof value)) != (values.generation == 3))
+            ck_abort_msg("generation %u", values.generation);
+    values_release(&values);
+}
+END_TEST
+
 static void count_visits(const struct bench_settings *settings, unsigned visits[KEYS_MAX])
 {
     static struct workload workload;
@@ -72,4 +86,5 @@ START_TEST(a_malformed_mix_is_refused)
 END_TEST
 
 SUITE_MAIN("bench_workload", every_wrong_byte_outside_the_nonces_is_found,
-           a_fill_in_two_runs_visits_every_key_once, a_malformed_mix_is_refused)
+           a_value_matches_only_its_own_generation, a_fill_in_two_runs_visits_every_key_once,
+           a_malformed_mix_is_refused)
