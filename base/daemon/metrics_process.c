@@ -1,5 +1,7 @@
-/* What every client library of Prometheus says of its process, under the names that all use. */
+/* What every client library of Prometheus says of its process, under the names that all use, and
+ * the state of the heap. */
 #include <dirent.h>
+#include <malloc.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -52,6 +54,11 @@ void metrics_process(struct text *out)
                    "CPU time that the process has used, in seconds.");
     metrics_one(out, "process_resident_memory_bytes", "gauge", status_bytes("VmRSS:"),
                 "Resident memory of the process.");
+    const struct mallinfo2 heap = mallinfo2();
+    metrics_one(out, "process_heap_allocated_bytes", "gauge", heap.uordblks + heap.hblkhd,
+                "Memory that the process has allocated and not freed, resident or not.");
+    metrics_one(out, "process_heap_free_bytes", "gauge", heap.fordblks,
+                "Freed memory that the allocator keeps for reuse, resident or not.");
     metrics_one(out, "process_open_fds", "gauge", count_files(), "Open file descriptors.");
     metrics_one(out, "process_max_fds", "gauge", files.rlim_cur,
                 "Limit on the open file descriptors of the process.");

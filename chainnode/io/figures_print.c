@@ -217,6 +217,34 @@ static void print_values(struct kv_store_values values, struct text *out)
         "Records that the last start read to count the value log's live bytes; normally 0.");
 }
 
+static uint64_t property_sum(struct kv_store *store, const char *name)
+{
+    uint64_t sum = 0;
+    for (unsigned family = 0; family < CN_FAMILY_COUNT; family++)
+        sum += kv_store_property(store, family, name);
+    return sum;
+}
+
+/* All families share the block cache. What it does not get of --cache is for recent records. */
+static void print_memory(const struct node *node, struct text *out)
+{
+    struct kv_store *store = node->store;
+    const char *name = "catena_node_memory_bytes";
+    metrics_begin(out, name, "gauge",
+                  "Memory of the store by part: block_cache, recent_records, memtables or "
+                  "table_readers.");
+    metrics_add(out, name, kv_store_property(store, 0, "rocksdb.block-cache-usage"),
+                "part=\"block_cache\"");
+    metrics_add(out, name,
+                node->settings->cache_bytes -
+                    kv_store_property(store, 0, "rocksdb.block-cache-capacity"),
+                "part=\"recent_records\"");
+    metrics_add(out, name, property_sum(store, "rocksdb.size-all-mem-tables"),
+                "part=\"memtables\"");
+    metrics_add(out, name, property_sum(store, "rocksdb.estimate-table-readers-mem"),
+                "part=\"table_readers\"");
+}
+
 static void print_parts(const struct node *node, struct text *out)
 {
     struct chunk_reader_stats chunks = chunk_reader_stats(node->reader);
@@ -235,6 +263,7 @@ static void print_parts(const struct node *node, struct text *out)
     const struct kv_store_journal journal = kv_store_journal(node->store);
     print_journal(&journal, out);
     print_values(kv_store_values(node->store), out);
+    print_memory(node, out);
 }
 
 void node_figures_print(void *context, struct text *out)

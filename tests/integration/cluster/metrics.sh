@@ -51,6 +51,13 @@ until_true 10 "the chains are whole" cluster_figure 'catena_cluster_chains\{stat
 until_true 10 "a node has data" figure node-1 'catena_node_data_bytes [1-9][0-9]{6,}'
 until_true 10 "writes are counted" figure node-1 'catena_node_store_sync_seconds_count [1-9][0-9]*'
 until_true 10 "a node has a journal" figure node-1 'catena_node_journal_segments [1-9][0-9]*'
+for part in block_cache memtables; do
+    figure node-1 "catena_node_memory_bytes\{part=\"$part\"\} [1-9][0-9]*" || complain "the node's $part take no memory"
+done
+figure node-1 'catena_node_memory_bytes\{part="recent_records"\} 20971520' || complain "recent records lack 5/16 of the cache"
+if ! grep -qaE '__[at]san_init' "$bin/catena-node"; then # a sanitizer has its own allocator
+    figure node-1 'process_heap_allocated_bytes [1-9][0-9]{7,8}' || complain "the heap does not hold the node's caches"
+fi
 
 say "alerts and dashboard name what is told"
 # A gateway too: they are about all three.
