@@ -18,6 +18,12 @@ class Model(NamedTuple):
     seek_ms: float
     flush_ms: float
 
+    def tune(self, loop: Path) -> None:
+        """Gives a loop device the queue that the kernel would give such a disk."""
+        settings = {"scheduler": "mq-deadline", "read_ahead_kb": 128, "rotational": int(self.seek_ms > 0)}
+        for name, value in settings.items():
+            Path("/sys/block", loop.name, "queue", name).write_text(str(value))
+
 
 MODELS = {
     "hard-disk": Model(180, 5.2, 1),  # 7,200 rpm
@@ -86,9 +92,7 @@ class Emulator(NamedTuple):
             group.wait_until("the emulated device", device.source.exists)
             loop = Path(run("losetup", "--find", "--show", device.source).strip())
             try:
-                settings = {"scheduler": "mq-deadline", "read_ahead_kb": 128, "rotational": int(self.model.seek_ms > 0)}
-                for name, value in settings.items():
-                    Path("/sys/block", loop.name, "queue", name).write_text(str(value))
+                self.model.tune(loop)
                 directory.mkdir(parents=True)
                 run("mount", "-o", mount_options, loop, directory)
             finally:

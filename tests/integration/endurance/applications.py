@@ -10,8 +10,8 @@ import random
 import shutil
 import subprocess
 
-from cluster import ROOT_KEY
-from sandbox import Failure
+from hosts import CLIENT_KEY
+from waiting import Failure
 from worker import Refused, Worker
 
 FOLDERS = 8
@@ -24,11 +24,11 @@ class Application(Worker):
     files = 0
     largest = 0
 
-    def __init__(self, sitting):
-        super().__init__(type(self).__name__.lower(), sitting)
-        self.home = sitting.options.work / self.name
+    def __init__(self, trial):
+        super().__init__(type(self).__name__.lower(), trial)
+        self.home = trial.options.work / self.name
         self.local = self.home / "files"
-        self.number, self.step = self.journal.get(self.name, (0, 0))
+        self.number = 0
 
     def content(self, number):
         """A fifth of the names is left out, so the folder's next round deletes some."""
@@ -41,8 +41,7 @@ class Application(Worker):
 
     def command(self, host, *words):
         url = f"http://{host.endpoint}"
-        environment = {"HOME": str(self.home), "PATH": os.defpath, "AWS_DEFAULT_REGION": "us-east-1", "AWS_EC2_METADATA_DISABLED": "true",
-                       "AWS_ACCESS_KEY_ID": ROOT_KEY["CATENA_ROOT_KEY"], "AWS_SECRET_ACCESS_KEY": ROOT_KEY["CATENA_ROOT_SECRET"],
+        environment = {**CLIENT_KEY, "HOME": str(self.home), "PATH": os.defpath, "AWS_DEFAULT_REGION": "us-east-1", "AWS_EC2_METADATA_DISABLED": "true",
                        "RCLONE_S3_PROVIDER": "Other", "RCLONE_S3_ENV_AUTH": "true", "RCLONE_S3_NO_CHECK_BUCKET": "true", "RCLONE_S3_ENDPOINT": url,
                        "RCLONE_CONFIG": os.devnull, "RESTIC_PASSWORD": "of-this-test", "RESTIC_REPOSITORY": f"s3:{url}/coded/restic"}
         try:
@@ -79,12 +78,9 @@ class Application(Worker):
         self.journal.record("written", by=self.name, objects=len(files), bytes=sum(map(len, files.values())))
 
     def round(self):
-        steps = [self.read_back, self.replace, *self.further_steps()]
-        self.insist(steps[self.step])
-        self.number, self.step = divmod(self.number * len(steps) + self.step + 1, len(steps))
-        self.journal.set(**{self.name: (self.number, self.step)})
-        if self.step != 0:
-            self.round()
+        for step in self.read_back, self.replace, *self.further_steps():
+            self.insist(step)
+        self.number += 1
 
     def read_all(self):
         """Between two rounds."""
@@ -154,6 +150,7 @@ class Aws(Application):
 class Restic(Application):
     bucket, files, largest = "coded", 100, 8 << 20
     seconds = 90
+    has_repository = False
 
     def restic(self, host, *words):
         """An attempt whose host went down has left its lock."""
@@ -161,9 +158,9 @@ class Restic(Application):
         self.command(host, "restic", "--quiet", "--no-cache", *words)
 
     def upload(self, host):
-        if not self.journal.get("has_repository"):
+        if not self.has_repository:
             self.command(host, "sh", "-c", "restic cat config || restic init")
-            self.journal.set(has_repository=True)
+            self.has_repository = True
         self.restic(host, "backup", "--tag", self.number % FOLDERS, ".")
 
     def download(self, host):

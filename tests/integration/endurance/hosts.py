@@ -1,6 +1,7 @@
-"""Hosts of `catena server` with default settings."""
+"""Hosts of `catena server`."""
 
 import contextlib
+import itertools
 import json
 import math
 import os
@@ -10,17 +11,40 @@ import subprocess
 import time
 from pathlib import Path
 
-from cluster import ROOT_KEY, read_proc, send_signal
-from disk import Disk
-from network import HOSTS, client_address, cluster_address
-from sandbox import Failure, wait_until
+from disk import AGEING, HARD, PLAIN, Disk
+from namespaces import HOSTS, client_address, cluster_address
+from waiting import Failure, until
 
-AGEING_HOST = 1  # its first disk can get bad sectors
-SETTINGS = ROOT_KEY | {"PATH": os.defpath, "CATENA_CLUSTER_SECRET": "the-secret-of-this-test", "CATENA_PEERS": ",".join(map(cluster_address, HOSTS)),
-                       "CATENA_BUCKETS": "replicated,versioned:versioning,coded"}
+STEADY_HOST, AGEING_HOST, SLOW_HOST = HOSTS
+DISKS = {STEADY_HOST: (PLAIN, PLAIN), AGEING_HOST: (AGEING, PLAIN), SLOW_HOST: (HARD, HARD)}
+CLIENT_KEY = {"AWS_ACCESS_KEY_ID": "admin", "AWS_SECRET_ACCESS_KEY": "a-long-root-secret"}
+SETTINGS = {"PATH": os.defpath, "CATENA_ROOT_KEY": CLIENT_KEY["AWS_ACCESS_KEY_ID"], "CATENA_ROOT_SECRET": CLIENT_KEY["AWS_SECRET_ACCESS_KEY"],
+            "CATENA_CLUSTER_SECRET": "the-secret-of-this-test", "CATENA_PEERS": ",".join(map(cluster_address, HOSTS)),
+            "CATENA_BUCKETS": "replicated,versioned:versioning,coded"}
+SMALL_CACHES = {"CATENA_NODE_OPTIONS": "cache=8MiB write-buffers=16MiB", "CATENA_GATEWAY_OPTIONS": "memory=128MiB"}
+GATEWAY_PORT, MASTER_PORT = 8334, 8340  # of the metrics; the nodes follow the master
 CRASH = re.compile(r"event=(contract_failed|worker_killed|process_exited) ")
 DAMAGE = re.compile(r"event=chain_alarm ")
 HEALING_SECONDS = 1800
+
+disk_numbers = itertools.count(1)
+
+
+def read_proc(pid, name):
+    try:
+        return Path(f"/proc/{pid}/{name}").read_text()
+    except OSError:
+        return ""  # it has ended
+
+
+def anonymous_bytes(pid):
+    return sum(int(kib) << 10 for kib in re.findall(r"RssAnon:\s*(\d+)", read_proc(pid, "status")))
+
+
+def send_signal(pids, number):
+    for pid in pids:
+        with contextlib.suppress(ProcessLookupError):
+            os.kill(pid, number)
 
 
 class Host:
@@ -29,40 +53,48 @@ class Host:
         self.network = network
         self.journal = journal
         self.options = options
-        self.endpoint = f"{client_address(number)}:8333"
+        self.address = client_address(number)
+        self.endpoint = f"{self.address}:8333"
+        self.programs = options.old
         self.log = options.work / f"host-{number}.log"
         self.log.touch()
-        self.log_read = self.log.stat().st_size
+        self.log_read = 0
         self.server = None
         self.master_must_stop = False
         self.up_since = math.inf  # in monotonic seconds
-        self.disks = [self.disk(*entry) for entry in journal.get(f"disks_{number}", [])]
+        self.removed_nodes = set()
+        self.damaged_nodes = set()
+        self.damaged_files = set()
+        self.disks = [self.new_disk(kind) for kind in DISKS[number]]
 
-    def disk(self, name, is_ageing):
-        return Disk(self.options.work / name, self.options.bad_disk if is_ageing else None)
-
-    def new_disk(self, is_ageing):
-        count = self.journal.get("disks_made", 0) + 1
-        self.journal.set(disks_made=count)
-        disk = self.disk(f"disk-{count}", is_ageing)
-        disk.format(self.journal.get("disk_bytes"))
+    def new_disk(self, kind):
+        disk = Disk(self.options.work / f"disk-{next(disk_numbers)}", kind, self.options.bad_disk)
+        disk.format(self.options.disk_bytes)
         return disk
 
     def set_disks(self, disks):
         """While the host is off."""
-        self.journal.set(**{f"disks_{self.number}": [(disk.directory.name, bool(disk.bad_disk)) for disk in disks]})
         for disk in set(self.disks) - set(disks):
             disk.image.unlink()
         self.disks = disks
 
-    def programs(self):
-        return self.options.old if self.number in self.journal.get("not_upgraded") else self.options.bin
+    def break_sector(self, disk, path, offset):
+        """Returns False if the file has a hole there."""
+        self.damaged_nodes.add(disk.node)
+        self.damaged_files.add(path)
+        if is_broken := disk.break_sector(path, offset):
+            self.journal.say(f"  at byte {offset} of {path.relative_to(self.options.work)}")
+        else:
+            self.damaged_files.remove(path)
+        return is_broken
 
     def boot(self):
         for disk in self.disks:
             disk.mount()
-        self.server = subprocess.Popen([*self.network.on(self.number), self.programs() / "catena", "server", *(disk.directory for disk in self.disks)],
-                                       env=SETTINGS, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+        settings = SETTINGS | {"CATENA_ADMIN_LISTEN": f"{self.address}:{GATEWAY_PORT}", "CATENA_METRICS_LISTEN": f"{self.address}:{MASTER_PORT}"}
+        settings |= SMALL_CACHES if self.number == STEADY_HOST else {}
+        self.server = subprocess.Popen([*self.network.on(self.number), self.programs / "catena", "server", *(disk.directory for disk in self.disks)],
+                                       env=settings, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
         with self.log.open("a") as log, self.server.stdout:
             subprocess.Popen(["grep", "--line-buffered", "-av", "event=request .* status=2"], stdin=self.server.stdout, stdout=log)
 
@@ -72,13 +104,13 @@ class Host:
 
     def processes(self):
         """Commands run in the same namespace."""
-        return [pid for pid in self.network.processes(self.number)
-                if read_proc(pid, "comm").startswith("catena-") or (self.server and pid == self.server.pid)]
+        server = self.server
+        return [pid for pid in self.network.processes(self.number) if read_proc(pid, "comm").startswith("catena-") or (server and pid == server.pid)]
 
     def shut_down(self):
         self.up_since = math.inf
         self.server.terminate()
-        wait_until(f"host {self.number} shuts down", lambda: self.server.poll() is not None and not self.processes())
+        until(f"host {self.number} shuts down", lambda: self.server.poll() is not None and not self.processes())
         if self.server.returncode != 0:
             self.journal.complain(f"the server of host {self.number} stopped with status {self.server.returncode}")
         self.switch_off()
@@ -92,7 +124,7 @@ class Host:
         muted.unlink()
         for disk in self.disks:
             disk.cut_power()
-        wait_until(f"the processes of host {self.number} end", lambda: send_signal(self.processes(), signal.SIGKILL) or not self.processes())
+        until(f"the processes of host {self.number} end", lambda: send_signal(self.processes(), signal.SIGKILL) or not self.processes())
         self.server.wait()
         self.switch_off()
 
@@ -101,13 +133,17 @@ class Host:
         for disk in self.disks:
             disk.unmount()
 
-    def catena(self, *arguments, statuses=(0,)):
-        command = [*self.network.on(self.number), self.programs() / "catena", *map(str, arguments)]
+    def call(self, *arguments):
+        """Commands read the files of the last disk, which never has bad sectors."""
+        command = [*self.network.on(self.number), self.programs / "catena", *map(str, arguments)]
         try:
-            done = subprocess.run(command, env={"PATH": os.defpath, "CATENA_SERVER": str(self.disks[-1].directory)}, stdin=subprocess.DEVNULL,
+            return subprocess.run(command, env={"PATH": os.defpath, "CATENA_SERVER": str(self.disks[-1].directory)}, stdin=subprocess.DEVNULL,
                                   capture_output=True, text=True, timeout=2 * HEALING_SECONDS, check=False)
         except subprocess.TimeoutExpired as error:
             raise Failure(f"catena {' '.join(map(str, arguments))} does not end on host {self.number}") from error
+
+    def catena(self, *arguments, statuses=(0,)):
+        done = self.call(*arguments)
         if done.returncode not in statuses:
             raise Failure(f"catena {' '.join(map(str, arguments))} exits with {done.returncode} on host {self.number}: {done.stdout[:3000]}{done.stderr[-1000:]}")
         return done.stdout
@@ -118,20 +154,23 @@ class Host:
     def is_expected_exit(self, line):
         """As the manual says, a removed node exits. So does a master after a failed write: once, if that met a bad sector."""
         if "process=master-" in line and "event=store_write_failed " in line:
-            self.master_must_stop = any(f"{path}: Input/output error" in line for path in self.journal.get("broken_files", []))
+            self.master_must_stop = any(f"{path}: Input/output error" in line for path in list(self.damaged_files))
         if self.master_must_stop and "event=process_exited name=master-" in line:
             self.master_must_stop = False
             return True
-        return any(f"event=process_exited name=node-{node} " in line for node in self.journal.get("removed", []))
+        return any(f"event=process_exited name=node-{node} " in line for node in list(self.removed_nodes))
+
+    def is_expected_damage(self, line):
+        return any(f"process=node-{node} " in line for node in list(self.damaged_nodes))
 
     def mishaps(self):
-        """Since the last call: crashes, and damage where no disk has bad sectors."""
+        """Since the last call: crashes, and damage in a node whose disk has had no bad sectors."""
         with contextlib.suppress(FileNotFoundError), self.log.open(errors="replace") as log:
             log.seek(self.log_read)
             lines = log.readlines()
             self.log_read = log.tell()
             lines = [line for line in lines if not self.is_expected_exit(line)]
-            return [line.strip() for line in lines if CRASH.search(line) or (DAMAGE.search(line) and self.number != AGEING_HOST)]
+            return [line.strip() for line in lines if CRASH.search(line) or (DAMAGE.search(line) and not self.is_expected_damage(line))]
         return []
 
     def usage(self):
@@ -139,7 +178,7 @@ class Host:
         began = time.monotonic()
         with contextlib.suppress(OSError):
             pids = self.processes()
-            usage = {"memory": sum(int(kib) << 10 for pid in pids for kib in re.findall(r"RssAnon:\s*(\d+)", read_proc(pid, "status"))),
+            usage = {"memory": sum(map(anonymous_bytes, pids)),
                      "descriptors": sum(len(list(Path(f"/proc/{pid}/fd").iterdir())) for pid in pids),
                      "disk": sum(disk.used_bytes() for disk in self.disks)}
             if self.up_since < began:
@@ -153,11 +192,4 @@ def await_health(hosts):
         host.await_ready()
     for host in hosts:
         host.catena("health", "replicated", "--wait", f"{HEALING_SECONDS}s")
-    deadline = time.monotonic() + HEALING_SECONDS
-    while True:
-        try:
-            return hosts[0].catena("status", "--check")
-        except Failure:
-            if time.monotonic() > deadline:
-                raise
-        time.sleep(3)
+    until("catena status --check passes", lambda: hosts[0].catena("status", "--check") or True, HEALING_SECONDS, pause=3, tolerate=Failure)

@@ -1,6 +1,5 @@
-"""What outlives a sitting: the state from which the next one goes on, and everything that was measured."""
+"""Everything that a run has measured, as one line of JSON for each record."""
 
-import contextlib
 import json
 import threading
 import time
@@ -8,35 +7,16 @@ import time
 
 class Journal:
     def __init__(self, work):
-        self.state_file = work / "state.json"
-        self.records_file = work / "records.jsonl"
-        self.state = json.loads(self.state_file.read_text()) if self.state_file.exists() else {}
-        self.lock = threading.RLock()
-        self.began = time.monotonic() - self.state.get("seconds", 0)
+        self.file = work / "records.jsonl"
+        self.lock = threading.Lock()
+        self.began = time.monotonic()
 
     def now(self):
-        """Seconds of all sittings."""
         return time.monotonic() - self.began
 
-    def get(self, name, default=None):
-        return self.state.get(name, default)
-
-    def set(self, **values):
-        with self.lock:
-            self.state |= values | {"seconds": self.now()}
-            draft = self.state_file.with_suffix(".new")
-            draft.write_text(json.dumps(self.state, indent=1))
-            draft.replace(self.state_file)
-
     def record(self, kind, **fields):
-        with self.lock, self.records_file.open("a") as file:
+        with self.lock, self.file.open("a") as file:
             print(json.dumps({"kind": kind, "at": round(self.now(), 1)} | fields), file=file)
-            self.set()
-
-    def records(self, kind):
-        with self.lock, contextlib.suppress(FileNotFoundError):
-            return [record for record in map(json.loads, self.records_file.read_text().splitlines()) if record["kind"] == kind]
-        return []
 
     def say(self, text):
         minutes, seconds = divmod(int(self.now()), 60)

@@ -5,7 +5,7 @@ import threading
 import time
 import traceback
 
-from sandbox import Failure
+from waiting import Failure
 
 ATTEMPTS = 8
 
@@ -17,31 +17,35 @@ class Refused(Failure):
 class Worker(threading.Thread):
     seconds = 30  # from the beginning of one round to the next
 
-    def __init__(self, name, sitting):
+    def __init__(self, name, trial):
         super().__init__(name=name, daemon=True)
-        self.sitting = sitting
-        self.journal = sitting.journal
+        self.trial = trial
+        self.journal = trial.journal
+        self.ends = trial.load_ends
 
     def round(self):
         raise NotImplementedError
 
+    def work(self):
+        pause = random.uniform(0, self.seconds) * self.trial.options.pace
+        while not self.ends.wait(pause):
+            began = time.monotonic()
+            self.round()
+            pause = began + self.seconds * self.trial.options.pace - time.monotonic()
+
     def run(self):
-        pause = random.uniform(0, self.seconds) * self.sitting.options.pace
         try:
-            while not self.sitting.is_over.wait(pause):
-                began = time.monotonic()
-                self.round()
-                pause = began + self.seconds * self.sitting.options.pace - time.monotonic()
+            self.work()
         except Failure as failure:
-            self.sitting.abort(f"{self.name}: {failure}")
+            self.trial.abort(f"{self.name}: {failure}")
         except Exception:  # or the run would go on without this load
-            self.sitting.abort(f"{self.name}: {traceback.format_exc()}")
+            self.trial.abort(f"{self.name}: {traceback.format_exc()}")
 
     def insist(self, step):
         """Only a host that goes down may fail a step."""
         for attempt in range(ATTEMPTS):
             began = time.monotonic()
-            host = random.choice([host for host in self.sitting.hosts if host.up_since < began])
+            host = random.choice([host for host in self.trial.hosts if host.up_since < began])
             try:
                 return step(host)
             except Refused as refusal:
