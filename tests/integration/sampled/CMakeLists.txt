@@ -18,7 +18,7 @@ endif()
 
 # Sweeps.
 integration_script(stop_order_clean_sampled ../peers/sweep/stop_order.sh 1500 long ${bin} --only ^clean --sample 6 --seed ${seed})
-integration_script(stop_order_other_sampled ../peers/sweep/stop_order.sh 1500 long ${bin} --only "^[^c]" --sample 6 --seed ${seed})
+integration_script(stop_order_other_sampled ../peers/sweep/stop_order.sh 1500 long ${bin} --only "^([^c]|coded)" --sample 6 --seed ${seed})
 integration_script(disk_states_sampled ../peers/sweep/disk_states.sh 900 long ${bin} --only "^[^:]*$" --sample 3 --seed ${seed})
 integration_script(disk_states_units_sampled ../peers/sweep/disk_states.sh 900 long ${bin} --only ^unit --sample 2 --seed ${seed})
 integration_script(overload_sampled ../overload/sweep.py 1200 long ${bin} --generator ${helpers}/overload_load

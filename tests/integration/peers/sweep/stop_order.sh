@@ -17,6 +17,8 @@ list_cells() {
     for manner in clean-killed killed-clean killed-killed; do
         for order in "${orders[@]}" abcde adbce dabce deabc; do echo "$manner-up/$order/"{"${order:0:1}","${order:1:1}"}; done
     done | tr ' ' '\n'
+    printf '%s\n' coded-{clean,killed}-{clean,killed}-{clean,killed}/bac/{acb,bac,cba} coded-together/abc/{ab,ac,bc} \
+        coded-{clean-killed,killed-clean,killed-killed}-up/bac/{a,b}
 }
 
 # When all hosts have stopped, their disks are all that is left. So cells that stop alike start from copies of them.
@@ -31,6 +33,7 @@ share_setup() {
 
 letters() { fold -w 1 <<<"$1" | xargs; }
 IFS=/ read -r manner order backs <<<"$cell"
+coded=${manner%%"${manner#coded-}"} manner=${manner#coded-}
 read -ra stopping <<<"$(letters "$order")"
 read -ra hosts <<<"$(fold -w 1 <<<"$order" | sort | xargs)"
 IFS=- read -ra manners <<<"$manner"
@@ -64,6 +67,26 @@ make_full_resyncs_slow() {
     at "$last" admin set repair-rate 1MiB >/dev/null || die "cannot set the repair rate"
 }
 
+# With 4+2 on three hosts, two of them have just enough fragments.
+store_coded_objects() {
+    head -c 2500K /dev/urandom >"$work/coded"
+    s3 -T "$work/coded" "http://$last:8333/data/coded-[1-12]" || die "a PUT failed"
+    at "$last" admin bucket-coding data 4+2 --after 0 --min-size 1MiB --wait >/dev/null || die "cannot code the objects"
+    await "$last" '.coding.coded_bytes >= 12 * 2048000'
+}
+
+reads_coded_objects() {
+    local file
+    s3 "http://$1:8333/data/coded-[1-12]" -o "$work/read-#1" || return
+    for file in "$work"/read-*; do cmp -s "$work/coded" "$file" || die "$1 returns wrong bytes for $file"; done
+}
+
+serves_all() {
+    local host
+    serves "$@"
+    [ -z "$coded" ] || for host in "$@"; do until_true 10 "$host reads the coded objects" reads_coded_objects "$host"; done
+}
+
 # The last host serves between the stops for as long as it has a quorum, so the earlier ones become outdated. If hosts
 # stay up, the chains that the second stop leaves with one replica are still being copied when a host returns.
 stop_in_turn() {
@@ -80,7 +103,7 @@ stop_in_turn() {
         if [ "$i" = 1 ] && [ "${#staying[@]}" != 0 ]; then
             await "$last" '[.chains[].members[].node / 100 | floor] | unique | length <= 3'
         else
-            serves "$last"
+            serves_all "$last"
         fi
     done
 }
@@ -113,7 +136,7 @@ serves_at_once() {
     until_true 90 "$1 accepts writes" write_batch "$1" --max-time 10
     ms=$(((${EPOCHREALTIME/./} - back_us) / 1000))
     [ "$ms" -le 10000 ] || complain "the first put took $ms ms"
-    serves "$@"
+    serves_all "$@"
 }
 
 serves_without() { # ABSENT HOST...
@@ -160,14 +183,14 @@ judge_return() {
         serves_at_once "${hosts[@]}"
         words="names the host to start"
     elif [ -z "$absent" ]; then
-        serves "${running[@]}"
+        serves_all "${running[@]}"
         settled a 6
     else
         serves_without "$absent" "${running[@]}"
     fi
     copied_nothing
     wrote_only_to_disks
-    [ "$failures" != 0 ] || cell=$manner/$order/$1 outcome "$words${ms:+ $ms ms}"
+    [ "$failures" != 0 ] || cell=$coded$manner/$order/$1 outcome "$words${ms:+ $ms ms}"
 }
 
 # The cell runs in a subshell, which takes its hosts with it and leaves the disks as it found them.
@@ -189,6 +212,7 @@ judge_return_on_copies() (
 
 declare -A seen_lines
 form_cluster "${hosts[@]}"
+[ -z "$coded" ] || store_coded_objects
 [ "${#staying[@]}" -lt 3 ] || make_full_resyncs_slow
 take_full_resyncs
 case $manner in
