@@ -1,5 +1,6 @@
 #include "base/store/rocksdb/kv_witness.h"
 
+#include <errno.h>
 #include <fcntl.h>
 #include <sys/stat.h>
 #include <sys/xattr.h>
@@ -7,6 +8,7 @@
 
 #include "base/bytes.h"
 #include "base/hash.h"
+#include "base/system/disk_read.h"
 #include "base/text.h"
 
 enum { WITNESS_BYTES = 16, NAME_BYTES = 64 };
@@ -61,7 +63,10 @@ void kv_witness_record(int fd, uint64_t sequence)
     uint8_t bytes[WITNESS_BYTES];
     bytes_put_u64(bytes, sequence);
     bytes_put_u64(bytes + 8, checksum_bytes(slice_of(bytes, 8)));
-    (void)!pwrite(fd, bytes, sizeof bytes, 0);
+    /* On a bad sector, every write would wait for the disk to fail a read of the old block. */
+    if (pwrite(fd, bytes, sizeof bytes, 0) < 0 && disk_read_is_damage(errno) &&
+        ftruncate(fd, 0) == 0)
+        (void)!pwrite(fd, bytes, sizeof bytes, 0);
 }
 
 static int open_manifest(const char *directory)

@@ -3,6 +3,8 @@ target_link_options(test_kv_rocksdb PRIVATE -Wl,--wrap=fsync)
 # RocksDB finds its fdatasync.
 set_target_properties(test_kv_rocksdb PROPERTIES C_VISIBILITY_PRESET default)
 catena_unit_test(test_kv_torn LIBS catena_store catena_test_files)
+catena_unit_test(test_kv_witness LIBS catena_store catena_test_files)
+target_link_options(test_kv_witness PRIVATE -Wl,--wrap=pwrite)
 add_library(catena_test_values STATIC values_store.c)
 target_link_libraries(catena_test_values PUBLIC catena_store catena_test_kv catena_test_files)
 catena_unit_test(test_kv_values LIBS catena_test_values)
