@@ -3,6 +3,7 @@
 #include "base/features.h"
 #include "chainnode/core/format/gap_log.h"
 #include "chainnode/core/format/gaps.h"
+#include "chainnode/core/format/kept_key.h"
 #include "chainnode/core/format/loss_record.h"
 #include "chainnode/core/format/rows_codec.h"
 #include "chainnode/core/format/rows_sum.h"
@@ -196,8 +197,10 @@ void cn_lost_records_found(struct cn_core *core, struct cn_chain *chain,
     bool is_summed = verified->has_kept && !verified->is_kept_relative && !verified->has_more_gaps;
     for (uint32_t i = 0; i < verified->gaps_count; i++) {
         const struct cn_gap *gap = &verified->gaps[i];
-        if (cn_gaps_find(&lost->found, gap->family, buf_slice(gap->from)) == NULL)
+        if (cn_gaps_find(&lost->found, gap->family, buf_slice(gap->from)) == NULL) {
             lost->is_lost = false; /* no node has been asked for this yet */
+            lost->asked_epoch = 0;
+        }
         is_summed = is_summed && cn_is_summed(gap->family);
     }
     chain->is_state_dirty =
@@ -244,6 +247,22 @@ bool cn_values_are_repaired_in_place(const struct cn_core *core, const struct cn
 bool cn_awaits_values(const struct cn_chain *chain)
 {
     return chain->proof.suspects_values || (chain->lost.found.count > 0 && !chain->lost.is_lost);
+}
+
+bool cn_joiner_may_have_kept_value(const struct cn_chain *chain)
+{
+    const struct cn_lost_records *lost = &chain->lost;
+    bool will_ask = lost->has_deficit || chain->proof.is_wanted || chain->proof.is_running;
+    if (!will_ask || lost->asked_epoch == chain->epoch)
+        return false;
+    for (uint32_t i = 0; i < lost->found.count; i++) {
+        struct cn_key former;
+        struct origin ended;
+        if (lost->found.items[i].is_value &&
+            cn_kept_key_decode(buf_slice(lost->found.items[i].from), &former, &ended))
+            return true;
+    }
+    return false;
 }
 
 void cn_lost_records_apply(struct cn_core *core, struct cn_chain *chain,

@@ -30,6 +30,9 @@ bool cn_lacks_few_values(const struct cn_verified *verified);
 bool cn_values_are_repaired_in_place(const struct cn_core *core, const struct cn_chain *chain);
 /* Whether it has corrupt values for which the other nodes have not all been asked yet. */
 bool cn_awaits_values(const struct cn_chain *chain);
+/* R145: whether it lacks the value of a kept record, and the joiner has not been asked. That may
+ * have it as a current record, which a resync would replace. */
+bool cn_joiner_may_have_kept_value(const struct cn_chain *chain);
 /* An entry is applied. If it touches a salvaged gap, or has skipped a corrupt record, the sum no
  * longer says which records belong there: a repair could bring back one that this entry deletes. */
 void cn_lost_records_apply(struct cn_core *core, struct cn_chain *chain,

@@ -281,6 +281,12 @@ static void end_donor(struct cn_core *core, struct cn_record_repair *repair)
     uint32_t node = repair->donor.node;
     if (cn_row_has_member(&chain->row, node) && repair->is_donor_corrupt)
         repair->corrupt_members++;
+    if (node == chain->row.joiner.node && repair->epoch == chain->epoch &&
+        lacks_only_values(repair) && !repair->is_donor_needed &&
+        !are_values_outdated(core, repair)) {
+        chain->lost.asked_epoch = chain->epoch;
+        cn_chain_touch(core, chain);
+    }
     if (repair->is_donor_needed && repair->loss != OWN_GAPS)
         (void)map_put(&CN_LOSS_WORK(chain)->needed, node, chain);
     if (!repair->is_donor_needed && map_get(&CN_LOSS_WORK(chain)->needed, node) == NULL &&

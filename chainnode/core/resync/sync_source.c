@@ -322,11 +322,16 @@ static void adapt_window(struct cn_source *source, uint64_t acked)
     source->extra_ranges = (uint8_t)u64_min(extra, CN_SYNC_WINDOW - CN_SYNC_WINDOW_USUAL);
 }
 
-bool cn_source_is_reading(const struct cn_chain *chain)
+static bool may_send(const struct cn_chain *chain)
 {
     const struct cn_source *source = &chain->source;
     return source->is_accepted && !source->is_all_sent && takes_ranges(source) &&
-           reads_settled_records(chain) && has_window_room(source);
+           has_window_room(source) && !cn_joiner_may_have_kept_value(chain);
+}
+
+bool cn_source_is_reading(const struct cn_chain *chain)
+{
+    return may_send(chain) && reads_settled_records(chain);
 }
 
 /* Where the range at `index` ends. */
@@ -476,8 +481,7 @@ static void cn_source_pump(struct cn_core *core, struct cn_chain *chain)
 {
     struct cn_source *source = &chain->source;
     for (unsigned i = 0; i < READS_AT_ONCE; i++) {
-        if (!source->is_accepted || source->is_all_sent || core->is_dead || !takes_ranges(source) ||
-            !has_window_room(source))
+        if (core->is_dead || !may_send(chain))
             return;
         if (reads_settled_records(chain) && chain->apply_emitted != chain->settled.lsn)
             return; /* reads may or may not see what is under way: no sum fits */

@@ -112,6 +112,7 @@ struct cn_lost_records {
     bool is_doubtful;           /* the last verification may have met a remembered failure (R200) */
     bool is_lost;               /* every running node was asked in vain */
     uint64_t hopeless_epoch; /* in this epoch all other replicas then said that they are corrupt */
+    uint64_t asked_epoch;    /* the joiner of this epoch has said that it lacks them too (R145) */
     bool has_placeholders;   /* a resync has brought records without values (R145) */
     bool was_given_up;       /* a loss was, and no verification has ended since */
     bool is_mended;          /* since the loss was accepted, a scan has found nothing to mend */

@@ -115,6 +115,52 @@ START_TEST(a_kept_value_is_repaired_from_a_replica_that_still_has_it_as_current)
 }
 END_TEST
 
+static bool loses_fetches(struct world *of, const struct world_message *message, void *context)
+{
+    (void)of;
+    (void)context;
+    return message->message.type != WIRE_RECORDS_FETCH;
+}
+
+/* The resync would replace the joiner's record of "a" before it comes to the kept one. */
+static void join_with_the_only_kept_value(bool is_full)
+{
+    char value[1000] = {0};
+    memset(value, 'v', sizeof value - 1);
+    put("a", value);
+    uint64_t id = take_snapshot();
+    world->are_disks_broken = world->tells_deaths = true;
+    world->are_resyncs_full = is_full;
+    world_crash(world, 2, SIZE_MAX);
+    reconfigure("1");
+    put("a", "2");
+    struct cn_key key = first_kept(1);
+    ck_assert(kv_memory_damage(world->nodes[1].store, CN_FAMILY_OBJECTS, cn_key_slice(&key)));
+    scrub(1);
+    world->filter = loses_fetches;
+    world_restart(world, 2);
+    world_row_push(world, 0, "1", 2);
+    world_advance(world, 1000000);
+    world->filter = NULL;
+    world_advance(world, 4000000);
+    ck_assert(world->rows[0].is_synced);
+    reconfigure("12");
+    assert_value(world, send_get("a", (struct wire_get){.snapshot = id}), value);
+    ck_assert_str_eq(show(CURRENT), "a=2");
+}
+
+START_TEST(a_full_resync_waits_until_the_joiner_was_asked_for_a_lost_kept_value)
+{
+    join_with_the_only_kept_value(true);
+}
+END_TEST
+
+START_TEST(a_catch_up_waits_until_the_joiner_was_asked_for_a_lost_kept_value)
+{
+    join_with_the_only_kept_value(false);
+}
+END_TEST
+
 /* Node 2 offers the list of chain 0 in place of its own, before node 3 offers the right one. */
 START_TEST(a_newer_list_of_cuts_in_the_other_half_does_not_prevent_a_repair)
 {
@@ -240,6 +286,8 @@ int main(void)
         a_lost_kept_record_is_an_error_until_it_is_repaired,
         a_value_that_is_corrupt_when_it_is_kept_is_repaired,
         a_kept_value_is_repaired_from_a_replica_that_still_has_it_as_current,
+        a_full_resync_waits_until_the_joiner_was_asked_for_a_lost_kept_value,
+        a_catch_up_waits_until_the_joiner_was_asked_for_a_lost_kept_value,
         a_newer_list_of_cuts_in_the_other_half_does_not_prevent_a_repair,
         a_scrub_repairs_a_chunk_that_only_a_snapshot_has,
         a_lost_chunk_is_listed_as_kept_until_its_snapshot_is_deleted,
