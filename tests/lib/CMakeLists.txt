@@ -14,3 +14,6 @@ target_link_libraries(catena_test_files PUBLIC catena_base)
 # Looks into a chain node's store.
 add_library(catena_test_census STATIC chunk_census.c content_check.c)
 target_link_libraries(catena_test_census PUBLIC catena_cn_core catena_base)
+
+add_test(NAME waiting COMMAND python3 -B -m unittest -v test_waiting WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
+set_tests_properties(waiting PROPERTIES LABELS style TIMEOUT 60)

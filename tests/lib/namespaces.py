@@ -48,17 +48,20 @@ def connect(pid: int, port: str, cable: str, address: str) -> None:
 class Switch:
     """One subnet, for hosts whose namespaces the caller makes."""
 
-    def __enter__(self) -> "Switch":
-        ip("link add switch up type bridge")
-        return self
-
-    def __exit__(self, *_: object) -> None:
-        """A closing socket keeps a dead host's network alive, which would answer ARP for the next host with its address."""
-        ip("link delete switch")
+    exists = False
 
     def plug(self, pid: int, address: str) -> None:
+        if not self.exists:
+            ip("link add switch up type bridge")
+            self.exists = True
         connect(pid, f"port-{pid}", "cable", address)
         ip(f"link set port-{pid} master switch")
+
+    def remove(self) -> None:
+        """A closing socket keeps a dead host's network alive, which would answer ARP for the next host with its address."""
+        if self.exists:
+            ip("link delete switch")
+        self.exists = False
 
 
 def cluster_address(host: int) -> str:

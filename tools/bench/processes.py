@@ -2,15 +2,20 @@
 
 import contextlib
 import json
+import math
 import os
 import random
 import signal
 import socket
 import subprocess
-import time
+import sys
 from collections.abc import Callable, Iterable, Mapping
 from pathlib import Path
 from typing import Any, Self
+
+sys.path.append(str(Path(__file__).resolve().parents[2] / "tests/lib"))
+from waiting import Failure as Failure
+from waiting import until
 
 KIB = 1 << 10
 MIB = 1 << 20
@@ -19,10 +24,6 @@ DEADLINE_SECONDS = 3600
 
 Result = dict[str, Any]
 _ports_taken: set[int] = set()
-
-
-class Failure(Exception):
-    """A measurement could not be completed. The text says why."""
 
 
 def claim_port(port: int) -> bool:
@@ -139,8 +140,8 @@ class Group:
         if child.poll() is None:
             os.killpg(child.pid, signal.SIGKILL)
         child.wait()
-        while _group_runs(child.pid):  # a node's worker holds its directory's lock until it has ended
-            time.sleep(0.02)
+        # A node's worker holds its directory's lock until it has ended.
+        until(f"the end of {name}", lambda: not _group_runs(child.pid), math.inf, pause=0.02)
 
     def processor_seconds(self) -> float:
         """The CPU time that the servers and all their running descendants have used."""
@@ -153,24 +154,16 @@ class Group:
             pids += [child for child, fields in stats.items() if int(fields[1]) == pid]
         return ticks / os.sysconf("SC_CLK_TCK")
 
+    def require_running(self) -> None:
+        for name, child in self.children.items():
+            if child.poll() is not None:
+                log = (self.directory / f"{name}.log").read_text(errors="replace")
+                raise Failure(f"{name} has exited with status {child.returncode}: {log[-600:]}")
+
     def wait_until(self, what: str, holds: Callable[[], object], seconds: float = 120) -> None:
         """Polls until `holds` is true and raises no Failure. The pauses grow to 1 % of the time waited."""
-        began = time.monotonic()
-        while True:
-            reason = ""
-            try:
-                if holds():
-                    return
-            except Failure as failure:
-                reason = f": {failure}"
-            for name, child in self.children.items():
-                if child.poll() is not None:
-                    log = (self.directory / f"{name}.log").read_text(errors="replace")
-                    raise Failure(f"{name} has exited with status {child.returncode}: {log[-600:]}")
-            waited = time.monotonic() - began
-            if waited > seconds:
-                raise Failure(f"waited {seconds} s in vain for {what}{reason}")
-            time.sleep(max(0.05, waited / 100))
+        until(what, holds, seconds, pause=lambda waited: max(0.05, waited / 100), tolerate=Failure,
+              meanwhile=self.require_running)
 
 
 class Load:

@@ -6,7 +6,9 @@ import shutil
 import socket
 import subprocess
 import sys
-import time
+
+sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), "../../tests/lib"))
+from waiting import holds_within
 
 BIN = os.path.join(os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__)))), "build", "bin")
 PATIENCE_SECONDS = 60
@@ -55,11 +57,8 @@ def fail(text):
 
 
 def wait_until(what, holds):
-    until = time.monotonic() + PATIENCE_SECONDS
-    while not holds():
-        if time.monotonic() > until:
-            fail(f"{what} did not happen in {PATIENCE_SECONDS} s")
-        time.sleep(0.05)
+    if not holds_within(PATIENCE_SECONDS, holds, 0.05):
+        fail(f"{what} did not happen in {PATIENCE_SECONDS} s")
 
 
 class Catena(Servers):

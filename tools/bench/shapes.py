@@ -57,7 +57,7 @@ def compare(directory: Path, builds: dict[str, Path], emulator: Emulator | None,
         table.describe("MinIO", PEERS["minio"].version(program) if program else
                        f"left out: minio is not in {options.peers or 'PATH'}")
     with contextlib.ExitStack() as stack:
-        network = hosts.Hosts(stack.enter_context(Group(directory)), options.mbit) if options.shape == "hosts" else None
+        network = hosts.Hosts(options.mbit) if options.shape == "hosts" else None
         servers = [Server(name, Group(directory / str(number)), options.bin, network)
                    for number, name in enumerate([*builds, "MinIO"] if program else builds)]
         for server in servers:

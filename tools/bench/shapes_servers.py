@@ -27,7 +27,7 @@ class Server:
         self.private_key = self.certificate.with_name("private.key")
         if network:
             self.certificate.parent.mkdir()
-            names = ",".join(f"IP:{address}" for address in (hosts.CLIENT_ADDRESS, *map(hosts.address, hosts.NUMBERS)))
+            names = ",".join(f"IP:{address}" for address in (hosts.CLIENT_ADDRESS, *map(hosts.cluster_address, hosts.HOSTS)))
             run("openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-subj",
                 "/CN=bench", "-addext", f"subjectAltName={names}", "-keyout", self.private_key, "-out", self.certificate)
 
@@ -68,9 +68,9 @@ class Server:
         directories = self.directories("disk", disks)
         if self.network:
             variables |= {"CATENA_CLUSTER_SECRET": Endpoint().secret,
-                          "CATENA_PEERS": ",".join(f"{hosts.address(host)}:{port}" for host in hosts.NUMBERS)}
+                          "CATENA_PEERS": ",".join(f"{hosts.cluster_address(host)}:{port}" for host in hosts.HOSTS)}
             data = self.group.directory / "data"
-            for host, directory in zip(hosts.NUMBERS, directories, strict=True):
+            for host, directory in zip(hosts.HOSTS, directories, strict=True):
                 self.group.spawn(f"server-{host}", *self.network.on_with_disk(host, directory, data), *command,
                                  "--gateway-option", f"tls-cert={self.certificate}",
                                  "--gateway-option", f"tls-key={self.private_key}", data, variables=variables)
@@ -86,9 +86,9 @@ class Server:
             authorities = self.certificate.with_name("CAs")
             authorities.mkdir()
             shutil.copy(self.certificate, authorities)
-            places = [f"https://{hosts.address(host)}:{self.endpoint.port}{self.group.directory}/drive-{host}"
-                      for host in hosts.NUMBERS]
-            for host in hosts.NUMBERS:
+            places = [f"https://{hosts.cluster_address(host)}:{self.endpoint.port}{self.group.directory}/drive-{host}"
+                      for host in hosts.HOSTS]
+            for host in hosts.HOSTS:
                 self.group.spawn(f"minio-{host}", *self.network.on(host), program, "server", "--quiet", "--address",
                                  f":{self.endpoint.port}", "--certs-dir", self.certificate.parent, *places,
                                  variables=minio_variables(self.endpoint, parity=1))

@@ -1,22 +1,24 @@
 """The base of the test cases that cli_cases.sh runs. Each has its own bucket and working directory."""
 
 import contextlib
+import functools
 import itertools
 import json
 import os
 import re
 import subprocess
 import tempfile
-import time
 import unittest
 from pathlib import Path
 
+import waiting
 from s3_signer import Client
 
 s3 = Client(os.environ["AWS_ENDPOINT_URL"], "AKIATEST", "secret-of-the-test")
 KEY_FILE = Path(os.environ["ENCRYPTION_KEYS"])
 ENCRYPTED = {"x-amz-server-side-encryption": "AES256"}
 numbers = itertools.count()
+until = functools.partial(waiting.until, seconds=120)
 
 
 def attempt(*words, **options):
@@ -36,13 +38,6 @@ def document(*words, **options):
 def refused(status, message, *words):
     done = attempt(*words)
     assert done.returncode == status and message in done.stderr and "Sanitizer" not in done.stderr, done
-
-
-def until(what, condition):
-    deadline = time.monotonic() + 120
-    while not condition():
-        assert time.monotonic() < deadline, f"not in time: {what}"
-        time.sleep(0.1)
 
 
 def request(*arguments, **options):

@@ -4,6 +4,7 @@
 
 The cases `failover` and `unversioned` run the commands of the manual."""
 
+import functools
 import json
 import os
 import re
@@ -18,6 +19,7 @@ from contextlib import suppress
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 
+import waiting
 from manual_blocks import printed
 from s3_signer import Client
 
@@ -26,6 +28,7 @@ METRICS_AGE_S = 0.2  # a daemon shows the same figures for this long
 ENCRYPTED = {"x-amz-server-side-encryption": "AES256"}
 COMPARED = ("etag", "content-type", "x-amz-meta-", "x-amz-object-lock-", "x-amz-server-side-", "x-amz-mp-")
 children = []
+until = functools.partial(waiting.until, seconds=120, pause=0.05)
 
 
 def manual(name):
@@ -50,13 +53,6 @@ def start(commands, log):
 def kill(process):
     process.kill()
     process.wait()
-
-
-def until(what, condition):
-    deadline = time.monotonic() + 120
-    while not condition():
-        assert time.monotonic() < deadline, f"timed out: {what}"
-        time.sleep(0.05)
 
 
 def equal(found, expected):

@@ -2,34 +2,28 @@
 
 import base64
 import contextlib
+import functools
 import hashlib
 import os
 import re
 import socket
 import subprocess
 import threading
-import time
 import uuid
 from concurrent.futures import ThreadPoolExecutor
 
+import waiting
 from s3_signer import Client
 
 SECRET = "secret-of-the-sweep"
 GATEWAY_KEY, CUSTOMER_KEY = hashlib.sha256(b"gateway").digest(), hashlib.sha256(b"customer").digest()
+until = functools.partial(waiting.until, seconds=120, pause=0.02)
 
 
 def customer_headers(prefix="x-amz-"):
     values = {"algorithm": "AES256", "key": base64.b64encode(CUSTOMER_KEY).decode(),
               "key-md5": base64.b64encode(hashlib.md5(CUSTOMER_KEY).digest()).decode()}
     return {f"{prefix}server-side-encryption-customer-{name}": value for name, value in values.items()}
-
-
-def until(what, condition):
-    deadline = time.monotonic() + 120
-    while not (result := condition()):
-        assert time.monotonic() < deadline, f"waited in vain until {what}"
-        time.sleep(0.02)
-    return result
 
 
 class Fuse:

@@ -10,6 +10,7 @@ import threading
 import time
 
 from s3_signer import Client
+from waiting import until
 
 BUCKET = "uploads"
 CONNECT_SECONDS = 5
@@ -149,13 +150,13 @@ class Load:
 
     def await_successes(self, seconds=180):
         """Until each client has had ten successes in a row, from now on."""
-        deadline = time.monotonic() + seconds
+        def nothing_is_wrong():
+            assert not self.wrong, f"wrong answers: {self.wrong[:5]}"
+
         for worker in self.workers:
             worker.successes_in_a_row = 0
-        while any(worker.successes_in_a_row < 10 for worker in self.workers):
-            assert not self.wrong, f"wrong answers: {self.wrong[:5]}"
-            assert time.monotonic() < deadline, f"requests still fail after {seconds} s: {self.failures[-3:]}"
-            time.sleep(0.1)
+        until(lambda: f"requests succeed; the last failures: {self.failures[-3:]}",
+              lambda: all(worker.successes_in_a_row >= 10 for worker in self.workers), seconds, meanwhile=nothing_is_wrong)
 
     def stop(self):
         self.stopping.set()

@@ -1,13 +1,14 @@
 """One release of the chart, in a namespace of its own, and the shell in which the guide's commands run."""
 
 import base64
+import functools
 import json
 import os
 import subprocess
-import time
 from pathlib import Path
 
 import manual_blocks
+import waiting
 from load import Load
 
 GUIDE = "docs/guides/containers.md"
@@ -15,14 +16,7 @@ WORK = Path(os.environ["WORK"])
 CLUSTER = Path(__file__).with_name("cluster.sh")
 COMMAND_SECONDS = 600
 blocks_run = set()
-
-
-def until(what, condition, seconds=420):
-    deadline = time.monotonic() + seconds
-    while not (result := condition()):
-        assert time.monotonic() < deadline, f"not within {seconds} s: {what}"
-        time.sleep(2)
-    return result
+until = functools.partial(waiting.until, seconds=420, pause=2)
 
 
 def is_ready(pod):

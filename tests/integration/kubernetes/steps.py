@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 sys.dont_write_bytecode = True
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "lib"))
+sys.path[:0] = [str(folder / "lib") for folder in Path(__file__).resolve().parents[1:3]]
 import manual_blocks  # noqa: E402
 from release import CLUSTER, GUIDE, Release, blocks_run, is_ready, until  # noqa: E402
 

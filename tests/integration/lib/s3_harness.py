@@ -3,9 +3,10 @@
 import ssl
 import subprocess
 import sys
-import time
 import urllib.error
 import urllib.request
+
+from waiting import holds_within
 
 SECRET = "secret-of-the-test"
 TRUSTING = ssl._create_unverified_context()
@@ -49,12 +50,8 @@ def run(*command):
 
 def await_progress(progress, wanted, seconds=60):
     """Until progress() has reached it: for what has to happen in the middle of something."""
-    until = time.monotonic() + seconds
-    while progress() < wanted:
-        if time.monotonic() > until:
-            check(f"got to {wanted} within {seconds} s", False, progress())
-            return
-        time.sleep(0.01)
+    if not holds_within(seconds, lambda: progress() >= wanted, 0.01):
+        check(f"got to {wanted} within {seconds} s", False, progress())
 
 
 def metric(admin, name):

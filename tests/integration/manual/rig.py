@@ -1,5 +1,6 @@
 """Hosts on which a scenario types the commands of the manual (README.md). Start scenarios with manual.sh."""
 
+import functools
 import json
 import os
 import re
@@ -7,16 +8,18 @@ import select
 import shlex
 import subprocess
 import sys
-import time
 from pathlib import Path
 
 import manual_blocks
+import waiting
+from namespaces import UNSHARE, Switch
 
 BIN = Path(os.environ["MANUAL_BIN"])
 WORK = Path(os.environ["MANUAL_WORK"])
 ADDRESSES = {name: f"10.80.0.{number}" for number, name in enumerate("abcde", 1)}
 DEADLINE_S = 180
 FOREGROUND_SERVER = re.compile(r"(\w+=\S*\s+)*catena server\s[^&]*")
+until = functools.partial(waiting.until, seconds=DEADLINE_S, pause=0.2)
 
 
 class Scenario:
@@ -25,27 +28,13 @@ class Scenario:
     page = ""
     directory = WORK
     hosts = []
+    switch = Switch()
     blocks_run = set()
 
 
 def skip(reason):
     print(f"SKIPPED: {reason}")
     sys.exit(77)
-
-
-def until(what, condition):
-    deadline = time.monotonic() + DEADLINE_S
-    while not condition():
-        assert time.monotonic() < deadline, f"not in time: {what}"
-        time.sleep(0.2)
-
-
-def ip(arguments):
-    subprocess.run(["ip", *arguments.split()], check=True)
-
-
-def has_switch():
-    return subprocess.run(["ip", "link", "show", "switch"], capture_output=True, check=False).returncode == 0
 
 
 class Host:
@@ -65,10 +54,7 @@ class Host:
         environment |= {"HOME": str(self.home), "AWS_EC2_METADATA_DISABLED": "true"}
         if has_catena_in_path:
             environment["PATH"] = f"{BIN}:{environment['PATH']}"
-        isolated = "setpriv --pdeathsig KILL unshare --net --mount --pid --fork --kill-child --mount-proc bash"
-        self.shell = subprocess.Popen(
-            isolated.split(), stdin=subprocess.PIPE, stdout=subprocess.PIPE, env=environment, text=True
-        )
+        self.shell = subprocess.Popen([*UNSHARE, "bash"], stdin=subprocess.PIPE, stdout=subprocess.PIPE, env=environment, text=True)
         Scenario.hosts.append(self)
         self._isolate(disks)
 
@@ -182,11 +168,7 @@ class Host:
 
     def connect(self):
         """Plugs the host into a switch that leads only to the other hosts."""
-        port = f"port-{self.shell.pid}"
-        if not has_switch():
-            ip("link add switch up type bridge")
-        ip(f"link add {port} up master switch type veth peer name cable netns {self.shell.pid}")
-        self.sh(f"ip addr add {ADDRESSES[self.name]}/24 dev cable && ip link set cable up")
+        Scenario.switch.plug(self.shell.pid, ADDRESSES[self.name])
         return self
 
     # ---- data ----
@@ -254,9 +236,7 @@ def main(page, *scenarios):
             for host in Scenario.hosts:
                 host.shell.kill()
                 host.shell.wait()
-            # A closing socket keeps a dead host's network alive, which would answer ARP for the next scenario's host.
-            if has_switch():
-                ip("link delete switch")
+            Scenario.switch.remove()
     marked = [block.name for block in manual_blocks.blocks_of(page) if block.name]
     left_out = [name for name in marked if (page, name) not in Scenario.blocks_run]
     assert sys.argv[1:] or not left_out, f"no scenario has run these blocks of {page}: {left_out}"

@@ -2,15 +2,16 @@
 
 import contextlib
 import errno
+import functools
 import itertools
 import os
 import re
 import signal
 import subprocess
-import time
 import unittest
 from pathlib import Path
 
+import waiting
 from s3_signer import Client
 
 WORK = Path(os.environ["MOUNT_WORK"])
@@ -18,23 +19,13 @@ ENDPOINT, ACCESS_KEY, SECRET = "http://127.0.0.1:8333", "AKIATEST", "secret-of-t
 s3 = Client(ENDPOINT, ACCESS_KEY, SECRET)
 numbers = itertools.count()
 has_all_users = "4294967295" in Path("/proc/self/uid_map").read_text()
+until = functools.partial(waiting.until, pause=0.01, tolerate=OSError)
 
 
 def run(*words, **options):
     done = subprocess.run(words, capture_output=True, text=True, check=False, **options)
     assert done.returncode == 0, f"{words}: status {done.returncode}: {done.stdout[-2000:]}{done.stderr[-2000:]}"
     return done.stdout
-
-
-def until(what, condition, seconds=90):
-    """An OSError counts as not yet."""
-    deadline = time.monotonic() + seconds
-    while True:
-        with contextlib.suppress(OSError):
-            if condition():
-                return
-        assert time.monotonic() < deadline, f"not in time: {what}"
-        time.sleep(0.01)
 
 
 @contextlib.contextmanager

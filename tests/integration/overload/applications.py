@@ -5,7 +5,7 @@ import re
 import subprocess
 
 from cluster import ROOT_KEY
-from network import client_address
+from namespaces import client_address
 
 PART_BYTES = 8 << 20  # of botocore
 BOTO3 = """

@@ -16,8 +16,10 @@ from pathlib import Path
 import sandbox
 from applications import environment
 from cluster import Cluster
-from network import HOSTS, Network, client_address
+from namespaces import HOSTS, client_address
+from network import Network
 from uploaders import NGINX, UPLOADERS, prepare
+from waiting import Failure, until
 
 MBIT = 25
 MTU = 9000  # between the hosts, which saves CPU time for several cells
@@ -90,7 +92,7 @@ def start_nginx(folder):
     """It ends with the namespaces."""
     (folder / "nginx.conf").write_text(NGINX_CONFIGURATION)
     subprocess.Popen([NGINX, "-p", folder, "-c", "nginx.conf", "-e", "nginx.log"], stdin=subprocess.DEVNULL)
-    sandbox.wait_until("nginx listens", (folder / "nginx.pid").exists)
+    until("nginx listens", (folder / "nginx.pid").exists)
 
 
 def upload(cell, folder, files):
@@ -100,10 +102,10 @@ def upload(cell, folder, files):
     with log.open("a") as output:
         clients = [subprocess.Popen(command, env=environment(folder), stdin=subprocess.DEVNULL, stdout=output, stderr=output)
                    for command in uploader.commands(url, cell.form, files)]
-    sandbox.wait_until(f"{cell.client} ends", lambda: all(client.poll() is not None for client in clients), SECONDS_MAX)
+    until(f"{cell.client} ends", lambda: all(client.poll() is not None for client in clients), SECONDS_MAX)
     outcomes = uploader.outcomes(log.read_text(errors="replace"))
     if set(outcomes) != {file.name for file in files}:
-        raise sandbox.Failure(f"{cell.client} reported {len(outcomes)} of {len(files)} uploads")
+        raise Failure(f"{cell.client} reported {len(outcomes)} of {len(files)} uploads")
     return outcomes
 
 
@@ -115,7 +117,7 @@ def stored_files(cluster, files):
     stored = [file for file in files if (copies / file.name).exists()]
     for file in stored:
         if len({hashlib.sha256(path.read_bytes()).digest() for path in (file, copies / file.name)}) > 1:
-            raise sandbox.Failure(f"{file.name} has wrong bytes")
+            raise Failure(f"{file.name} has wrong bytes")
     return {file.name for file in stored}
 
 
@@ -150,12 +152,11 @@ def run_cell(cell, programs):
     """In a process of its own, because it enters namespaces."""
     work = sandbox.enter()
     cluster = Cluster(programs, Network(None), work)
-    for place, device in cluster.network.link_ends():
-        sandbox.run(*place, "ip", "link", "set", device, "mtu", MTU)
+    cluster.network.set_mtu(MTU)
     try:
         cluster.start()
         figures, problems = measure(cell, cluster)
-    except sandbox.Failure as failure:
+    except Failure as failure:
         figures, problems = ["-"] * 5, [str(failure)]
     print(ROW.format(cell.name, *figures, "FAILED: " + "; ".join(problems) if problems else "ok"), flush=True)
     if problems:

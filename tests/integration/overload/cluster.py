@@ -10,8 +10,9 @@ import subprocess
 import time
 from pathlib import Path
 
-from network import HOSTS, cluster_address
-from sandbox import Failure, run, wait_until
+import sandbox  # noqa: F401 (it puts tests/lib on the path)
+from namespaces import HOSTS, cluster_address, run
+from waiting import Failure, until
 
 ROOT_KEY = {"CATENA_ROOT_KEY": "admin", "CATENA_ROOT_SECRET": "a-long-root-secret"}
 REPLICAS = 3
@@ -76,7 +77,7 @@ class Cluster:
                 self.servers[host] = subprocess.Popen([*self.network.on(host), self.catena, "server", self.directory(host)],
                                                       env=environment, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
         for host in HOSTS:
-            wait_until(f"host {host} is ready", lambda host=host: "event=server_ready" in self.log(host).read_text())
+            until(f"host {host} is ready", lambda host=host: "event=server_ready" in self.log(host).read_text())
         self.await_status("the new cluster is healthy", lambda status: status["is_healthy"] and len(status["masters"]) == 3
                           and set(replica_counts(status).values()) == {REPLICAS})
 
@@ -86,7 +87,7 @@ class Cluster:
             send_signal(pids, signal.SIGKILL)
             return not pids
 
-        wait_until("the hosts' processes end", have_ended)
+        until("the hosts' processes end", have_ended)
         for server in self.servers.values():
             server.wait()
         while self.mounts:
@@ -106,12 +107,7 @@ class Cluster:
         return json.loads(self.command("status", "--json", "--timeout", "10"))
 
     def await_status(self, what, condition):
-        def status_if_met():
-            with contextlib.suppress(Failure):
-                status = self.status()
-                return condition(status) and status
-
-        return wait_until(what, status_if_met)
+        return until(what, lambda: condition(status := self.status()) and status, tolerate=Failure)
 
     def leader(self):
         status = self.await_status("a master leads", lambda status: any(master["is_leader"] for master in status["masters"]))
@@ -138,7 +134,7 @@ class Cluster:
         """As if the node had got a new disk. Its server starts it again."""
         self.servers[host].send_signal(signal.SIGSTOP)
         send_signal(self.processes(host, "catena-node"), signal.SIGKILL)
-        wait_until("the node ends", lambda: not self.processes(host, "catena-node"))
+        until("the node ends", lambda: not self.processes(host, "catena-node"))
         shutil.rmtree(self.directory(host) / "node")
         self.servers[host].send_signal(signal.SIGCONT)
 

@@ -9,7 +9,8 @@ import uuid
 import options
 import sandbox
 from cluster import ROOT_KEY, Cluster
-from network import HOSTS, Network, client_address
+from namespaces import HOSTS, client_address, run
+from network import Network
 from resources import MIB
 
 MTU = 65000  # so that the delay line's CPU time is not the limit
@@ -28,10 +29,8 @@ class FarNetwork(Network):
         for boot in self.boots.values():
             boot.write_text(f"{uuid.uuid4()}\n")
         super().__init__(delay_program)
-        for place, device in self.link_ends():
-            sandbox.run(*place, "ip", "link", "set", device, "mtu", MTU)
-        for host in HOSTS:  # cubic takes the delay line's jitter for a full link
-            sandbox.run(*self.on(host), "ip", "route", "change", "10.81.0.0/16", "via", f"10.81.{host}.1", "congctl", "reno")
+        self.set_mtu(MTU)
+        self.route("reno")  # cubic takes the delay line's jitter for a full link
 
     def on(self, host):
         return [*super().on(host), "unshare", "--mount", "sh", "-c",
@@ -40,10 +39,10 @@ class FarNetwork(Network):
 
 def request(host, key, *arguments):
     """Returns the seconds that it took."""
-    output = sandbox.run("curl", "--silent", "--show-error", "--fail", "--noproxy", "*", "--aws-sigv4", "aws:amz:us-east-1:s3",
-                         "--user", ":".join(ROOT_KEY.values()), "--header", "x-amz-content-sha256: UNSIGNED-PAYLOAD",
-                         "--header", "Expect:", "--output", os.devnull, "--write-out", "%{time_total}", *arguments,
-                         f"http://{client_address(host)}:8333/data/{key}")
+    output = run("curl", "--silent", "--show-error", "--fail", "--noproxy", "*", "--aws-sigv4", "aws:amz:us-east-1:s3",
+                 "--user", ":".join(ROOT_KEY.values()), "--header", "x-amz-content-sha256: UNSIGNED-PAYLOAD",
+                 "--header", "Expect:", "--output", os.devnull, "--write-out", "%{time_total}", *arguments,
+                 f"http://{client_address(host)}:8333/data/{key}")
     return float(output)
 
 
@@ -81,7 +80,7 @@ def main():
         cluster.start()
         print(f"bytes between hosts per byte of a GET: {crossing_share(network, work):.3f}", flush=True)
         network.make_lossy(chosen.round_trip * 500, 0)
-        sandbox.run("ip", "link", "set", "line", "mtu", MTU)
+        run("ip", "link", "set", "line", "mtu", MTU)
         trips = [seconds / trip for seconds in medium_seconds(work)]
         print(f"round trips between hosts in a PUT of 100 kB: {min(trips):.1f} to {max(trips):.1f}, "
               f"mean {statistics.mean(trips):.1f}", flush=True)

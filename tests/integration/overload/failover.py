@@ -11,9 +11,11 @@ import options
 import sandbox
 from cluster import Cluster, send_signal
 from generator import Generator, Load
-from network import HOSTS, Network
+from namespaces import HOSTS
+from network import Network
 from oracle import SATURATED
 from resources import KIB, MIB
+from waiting import Failure
 
 MBIT = 100
 UPLOADERS = 9
@@ -127,7 +129,7 @@ def main():
                 cluster.start()
                 runs.append(measure(cluster, chosen.generator, fault, is_full))
                 has_failed = math.inf in (runs[-1]["put"], runs[-1]["get"])
-            except sandbox.Failure as failure:
+            except Failure as failure:
                 print(f"{name:<26}FAILED: {failure}", flush=True)
                 has_failed = True
             if has_failed or chosen.keep_logs:

@@ -8,8 +8,8 @@ from dataclasses import dataclass
 from typing import NamedTuple
 
 from cluster import ROOT_KEY
-from network import HOSTS, client_address
-from sandbox import Failure
+from namespaces import HOSTS, client_address
+from waiting import Failure
 
 TRANSACTION_PUTS = 4  # as in exchange.h
 GRACE_SECONDS = 40  # four times the gateway's timeout

@@ -15,9 +15,11 @@ from applications import COMMANDS, PART_BYTES, Upload
 from cluster import Cluster, read_proc
 from generator import Generator, Load, describe, failures
 from measure import OVERLOAD, count_evictions
-from network import HOSTS, Network
+from namespaces import HOSTS
+from network import Network
 from resources import KIB, MIB, Disk, Link, Resource
 from sandbox import lift_limits
+from waiting import Failure, until
 
 FILE_SECONDS = 20  # of the capacity, in a crowd
 ALONE_SECONDS = 80  # the same for an application that runs alone
@@ -74,7 +76,7 @@ def run_crowd(_cell, file, seconds, uploads):
 
 def run_alone(cell, file, seconds, uploads):
     uploads.append(upload := Upload(cell.application, HOSTS[0], file, "large"))
-    sandbox.wait_until(f"{cell.application} ends", lambda: not upload.is_running(), 3 * seconds)
+    until(f"{cell.application} ends", lambda: not upload.is_running(), 3 * seconds)
     return [f"{cell.application} ended with status {upload.process.returncode}"] if upload.process.returncode else []
 
 
@@ -168,7 +170,7 @@ def main():
         cluster.start()
         try:
             figures, problems = measure(cell, cluster, chosen)
-        except sandbox.Failure as failure:
+        except Failure as failure:
             figures, problems = ["-"] * 10, [str(failure)]
         print(ROW.format(cell.name, *figures, "FAILED: " + "; ".join(problems) if problems else "ok"), flush=True)
         if problems:

@@ -10,7 +10,8 @@ from generator import Generator, Load, failures, successes, throughput
 from machine import Machine
 from oracle import MEMORY_MAX, RECOVERY_SECONDS_MAX, Phase, Result, follow_replicas
 from resources import KIB, MIB
-from sandbox import Failure, lift_limits
+from sandbox import lift_limits
+from waiting import Failure
 
 OVERLOAD = 3  # times the peak
 STEP_SECONDS = 1.5

@@ -9,7 +9,8 @@ import shutil
 from dataclasses import dataclass
 from pathlib import Path
 
-from network import HOSTS, QUEUE_MS
+import sandbox  # noqa: F401 (it puts tests/lib on the path)
+from namespaces import HOSTS, QUEUE_MS
 from sandbox import cgroup, own_cgroup
 
 KIB = 1024

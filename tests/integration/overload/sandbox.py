@@ -10,35 +10,16 @@ import signal
 import subprocess
 import sys
 import tempfile
-import time
 from pathlib import Path
 
-UNSHARE = ["unshare", "--net", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc"]
-
-
-class Failure(Exception):
-    """The cluster or the machine did not do what the test needs in order to go on."""
+sys.path.append(str(Path(__file__).resolve().parents[2] / "lib"))
+from namespaces import UNSHARE
+from waiting import until
 
 
 def skip(reason):
     print(f"SKIPPED: {reason}", flush=True)
     sys.exit(77)
-
-
-def run(*command):
-    done = subprocess.run([str(word) for word in command], capture_output=True, text=True, check=False)
-    if done.returncode != 0:
-        raise Failure(f"{' '.join(done.args)} ended with status {done.returncode}: {done.stderr.strip()}")
-    return done.stdout
-
-
-def wait_until(what, condition, seconds=90):
-    deadline = time.monotonic() + seconds
-    while not (result := condition()):
-        if time.monotonic() > deadline:
-            raise Failure(f"not within {seconds} s: {what}")
-        time.sleep(0.1)
-    return result
 
 
 def own_cgroup(controller):
@@ -71,7 +52,7 @@ def lift_limits(work):
 
 def clean_up(work):
     for group in lift_limits(work):
-        wait_until(f"the processes in {group} end", lambda group=group: not (group / "tasks").read_text())
+        until(f"the processes in {group} end", lambda group=group: not (group / "tasks").read_text())
         group.rmdir()
     shutil.rmtree(work / "live", ignore_errors=True)
     if any(work.iterdir()):
@@ -89,7 +70,7 @@ def enter():
     for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
         signal.signal(number, lambda number, _: sys.exit(128 + number))
     work = Path(tempfile.mkdtemp(prefix="catena-overload-"))
-    inside = subprocess.Popen(["setpriv", "--pdeathsig", "KILL", *UNSHARE, sys.executable, "-B", *sys.argv],
+    inside = subprocess.Popen([*UNSHARE, sys.executable, "-B", *sys.argv],
                               env=os.environ | {"OVERLOAD_WORK": str(work)}, start_new_session=True)
     try:
         sys.exit(inside.wait())

@@ -15,6 +15,7 @@ from network import Network
 from oracle import SATURATED, violations
 from resources import MIB
 from table import CELLS
+from waiting import Failure
 
 REUSED_BYTES_MAX = 768 * MIB  # on one host; the data is in memory
 ROW = "{:<28}{:>8}{:>8}{:>6}{:>6}{:>9}{:>8}{:>7}{:>10}{:>9}{:>10}{:>8}{:>5}  {}"
@@ -78,7 +79,7 @@ class Sweep:
         logs = self.work / cell.name.replace("/", "-")
         try:
             result = self.measure(cell, logs)
-        except sandbox.Failure as failure:
+        except Failure as failure:
             problems = [str(failure)]
             self.cluster.keep_logs(logs)
             print(f"{cell.name:<28}FAILED: {failure}", flush=True)

@@ -9,9 +9,10 @@ import shlex
 import signal
 import subprocess
 import sys
-import time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
+
+from waiting import until
 
 OLD, NEW, WORK = sys.argv[1], sys.argv[2], Path(sys.argv[3])
 
@@ -113,10 +114,8 @@ def send(role, number):
 
 
 def wait_until_chains_are_down():
-    deadline = time.monotonic() + 60
-    while attempt(NEW, "status --check")["status"] == 0 or attempt(NEW, "--timeout 1s stat filled/key")["status"] == 0:
-        assert time.monotonic() < deadline, "the chains still work"
-        time.sleep(0.1)
+    until("the chains are down", lambda: attempt(NEW, "status --check")["status"] != 0
+          and attempt(NEW, "--timeout 1s stat filled/key")["status"] != 0, 60)
 
 
 def left_out():

@@ -9,11 +9,11 @@ import signal
 import subprocess
 import sys
 import threading
-import time
 from concurrent.futures import ThreadPoolExecutor, wait
 
 from s3_harness import SECRET, check, finish, run, section
 from s3_signer import Client
+from waiting import until
 
 CATENA, OLD_CATENA, OLD_GATEWAY = sys.argv[1:]
 BUCKET = "data"
@@ -72,22 +72,22 @@ def paused(node):
 
 def wait_until_connected(client, node):
     """The node has answered the client's greeting: more has arrived than the eight bytes of nng's own handshake."""
-    deadline = time.monotonic() + 30
-    while time.monotonic() < deadline:
+    def has_answered():
         sockets = run("ss", "--tcp", "--info", "--processes", "--oneline", "dst", NODES[node]["address"])
-        if any(int(count) > 8 for count in re.findall(rf"pid={client.pid},.* bytes_received:(\d+)", sockets)):
-            return
-    sys.exit(f"FAILED: the client did not connect to node {node}")
+        return any(int(count) > 8 for count in re.findall(rf"pid={client.pid},.* bytes_received:(\d+)", sockets))
+
+    until(f"the client connects to node {node}", has_answered, 30, pause=0)
 
 
 def repeat_until_it_waits(request, *arguments):
-    deadline = time.monotonic() + 30
-    while time.monotonic() < deadline:
+    def waiting_request():
         future = pool.submit(request, *arguments)
         if wait([future], WAITING_SECONDS).not_done:
             return future
         future.result()
-    sys.exit(f"FAILED: {request.__name__} never had to wait")
+        return None
+
+    return until(f"{request.__name__} has to wait", waiting_request, 30, pause=0)
 
 
 HOME = next(keys_on(1))

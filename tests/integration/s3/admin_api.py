@@ -1,6 +1,7 @@
 """admin_api.py BIN WORK contract|faults: the admin API against its OpenAPI document, the command line and S3."""
 
 import contextlib
+import functools
 import json
 import os
 import re
@@ -12,6 +13,7 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import jsonschema
+import waiting
 from admin_api_client import ADMIN, DOCUMENT, OPERATIONS, REPOSITORY, Client, schema_of, send, sign
 from botocore.auth import S3SigV4Auth, SigV4Auth
 
@@ -23,17 +25,11 @@ POLICY = {
     "Statement": [{"Sid": "Hide", "Effect": "Deny", "Action": "s3:GetObject", "Resource": "arn:aws:s3:::data/*"}],
 }
 secrets = [ADMIN[1], OWNER[1]]
+until = functools.partial(waiting.until, seconds=60)
 
 
 def catena(*words):
     return json.loads(subprocess.check_output([BIN / "catena", *words, "--json"]))
-
-
-def until(condition):
-    deadline = time.monotonic() + 60
-    while not condition():
-        assert time.monotonic() < deadline, "not in time"
-        time.sleep(0.1)
 
 
 @contextlib.contextmanager
@@ -58,7 +54,7 @@ def third_host():
     with (WORK / "node-4.log").open("a") as log:
         process = subprocess.Popen([BIN / "catena-node", *words, f"--masters={os.environ['CATENA_MASTERS']}"], stderr=log)
     try:
-        until(lambda: catena("status")["hosts"] == 3)
+        until("the cluster has three hosts", lambda: catena("status")["hosts"] == 3)
         yield
     finally:
         process.terminate()
@@ -186,7 +182,7 @@ def check_keys(api):
     api.refuses("409 AccessKeyExists", "CreateKey", body=new)
     api.refuses("409 Conflict", "RevokeKey", "owner")
     assert api("ListKeys")["access_keys"] == catena("admin", "key", "list")["access_keys"]
-    until(lambda: api.attempt("ListKeys", key=deputy)[0] == 200)
+    until("the deputy's key counts", lambda: api.attempt("ListKeys", key=deputy)[0] == 200)
     assert (s3(api, "GET", "/data", app), s3(api, "GET", "/data/object", app)) == (200, 403)
     question = {"action": "s3:GetObject", "bucket": "data", "key": "object"}
     assert api("ExplainAccess", "app", question)["sid"] == "Hide"
@@ -203,7 +199,7 @@ def check_keys(api):
     assert '"none"' in api.refuses(INVALID, "UpdateKey", "app", {"grants": []})
     assert len(api("GetKey", "app")["grants"]) == 2
     rotated = ("app", api("RotateKey", "app", {"keep_old": True})["secret"])
-    until(lambda: s3(api, "GET", "/data/object", rotated) == 200)
+    until("the rotated key counts", lambda: s3(api, "GET", "/data/object", rotated) == 200)
     api("GetCaller", key=app)
     assert "expired" in api.attempt("ListKeys", key=deputy)[1]["message"]
     assert "Rotate" in api("UpdateKey", "deputy", {"expires_ms": 0})["warnings"][0]
@@ -237,7 +233,7 @@ def check_buckets(api):
     assert [bucket["objects"] for bucket in api("ListBucketUsage")["buckets"]] == [1]
     api("UpdateBucketSettings", "data", {"owner": "app", "is_public": True})
     api("UpdateBucketSettings", "data", {})
-    until(lambda: s3(api, "GET", "/data/object", None) == 200)
+    until("everybody may read", lambda: s3(api, "GET", "/data/object", None) == 200)
     for kind, target in (("Bucket", "data"), ("Key", "app")):
         assert "removed" not in str(api(f"Put{kind}Quota", target, {"bytes_max": 1000}))
         assert '"bytes_max": 1000 was removed' in api(f"Put{kind}Quota", target, {"objects_max": 1})["warnings"][0]
@@ -273,10 +269,10 @@ def check_nodes(api):
     api.refuses("404 NoSuchNode", "StartNodeScrub", 0)
     before = scrub_times(api)
     api("StartNodeScrub", 2, {"bytes_per_second": 1 << 20})
-    until(lambda: [now > then for now, then in zip(scrub_times(api), before, strict=True)] == [False, True, False])
+    until("only the second node is scrubbed", lambda: [now > then for now, then in zip(scrub_times(api), before, strict=True)] == [False, True, False])
     api("StopNodeScrub", 2)
     api("StartScrub")
-    until(lambda: min(scrub_times(api)) > max(before))
+    until("every node is scrubbed", lambda: min(scrub_times(api)) > max(before))
     api("StopScrub")
     api.refuses(INVALID, "StartHostDrain", "two")
     for kind, target, nodes in (("Node", 3, [3]), ("Host", "one", [1])):
@@ -301,7 +297,7 @@ def check_coding(api):
     api("UpdateBucketCoding", "data", policy)
     api("UpdateBucketCoding", "data", {"shape": "2+1", "after_s": 60})
     assert api("ListBucketCoding")["buckets"][0].items() >= (policy | {"after_s": 60}).items()
-    until(lambda: (api("GetStatus")["coding"] or {}).get("margin") == 1)
+    until("the margin is 1", lambda: (api("GetStatus")["coding"] or {}).get("margin") == 1)
     api("UpdateBucketCoding", "data", {"shape": "off"})
     assert catena("admin", "bucket-coding", "data")["shape"] == "off"
 
@@ -367,10 +363,10 @@ def check_causes(api):
 
     assert causes() == []
     with paused(api("GetStatus")["nodes"][1:]):
-        until(lambda: causes() == ["nodes 2, 3 on host two are down; 4 chain(s) under-replicated"])
+        until("the status names the nodes that are down", lambda: causes() == ["nodes 2, 3 on host two are down; 4 chain(s) under-replicated"])
         api.refuses("409 Conflict", "StartNodeScrub", 2)
         assert len(api("StartScrub")["warnings"]) == 2
-    until(lambda: causes() == [])
+    until("the status names no cause", lambda: causes() == [])
 
 
 def faults():
@@ -379,7 +375,7 @@ def faults():
         # Changes that wait for the masters hold up no monitoring, and a crash does not hide them.
         with paused(api("GetStatus")["masters"]):
             waiting = [pool.submit(api, "CreateKey", body={"access_key": f"late-{i}"}) for i in range(12)]
-            until(lambda: (WORK / "audit").read_text().count('"CreateKey"') >= 4)
+            until("the audit log has the new keys", lambda: (WORK / "audit").read_text().count('"CreateKey"') >= 4)
             assert send(api.address, "GET", "/metrics").status == 200
             assert not any(call.done() for call in waiting)
             api.process.kill()
@@ -392,14 +388,14 @@ def faults():
         os.kill(next(master["pid"] for master in api("GetStatus")["masters"] if master["is_leader"]), signal.SIGKILL)
         for call in calls:
             key = (call.result()["access_key"], call.result()["secret"])
-            until(lambda key=key: api.attempt("GetCaller", key=key)[0] == 200)
+            until("the key counts", lambda key=key: api.attempt("GetCaller", key=key)[0] == 200)
         assert set(names) <= set(key_names()) <= {line["target"] for line in audit_lines() if line.get("intent")}
         # A graceful shutdown waits for a change in flight, and starts no other.
         with paused([master for master in api("GetStatus")["masters"] if master["is_leader"]]):
             rotation = pool.submit(api, "RotateKey", "key-1")
-            until(lambda: "RotateKey" in (WORK / "audit").read_text())
+            until("the audit log has the rotation", lambda: "RotateKey" in (WORK / "audit").read_text())
             api.process.terminate()
-            until(lambda: "event=draining" in (WORK / "gateway.log").read_text())
+            until("the gateway drains", lambda: "event=draining" in (WORK / "gateway.log").read_text())
             api.refuses("503 ServiceUnavailable", "RevokeKey", "key-1")
         assert rotation.result()["secret"]
     with gateway("--admin-api", "--timeout=3s") as api:
@@ -407,7 +403,7 @@ def faults():
         with paused([master for master in api("GetStatus")["masters"] if master["is_leader"]]):
             api.refuses("503 OutcomeUnknown", "RevokeKey", "key-0")
             api.refuses("503 ServiceUnavailable", "ListKeys")
-        until(lambda: api.attempt("ListKeys")[0] == 200)
+        until("the API answers again", lambda: api.attempt("ListKeys")[0] == 200)
 
 
 (WORK / "keys").touch(0o600)

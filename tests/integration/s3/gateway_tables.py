@@ -1,5 +1,6 @@
 """Counts the bytes that a gateway reads. Run by gateway_tables.sh, with the programs' folder and one for files."""
 
+import functools
 import json
 import os
 import re
@@ -9,6 +10,7 @@ import time
 import urllib.request
 from pathlib import Path
 
+import waiting
 from s3_signer import Client
 
 BIN, WORK = Path(sys.argv[1]), Path(sys.argv[2])
@@ -17,18 +19,12 @@ KEYS = 28  # with their policies, more than a page of the masters
 REQUEST_BYTES = 2000  # a listing of the buckets takes 8,000, and one key with a policy 20,000
 IDLE_BYTES_PER_SECOND = 600
 DENY_ALL = {"Effect": "Deny", "Principal": "*", "Action": "s3:ListBucket", "Resource": "arn:aws:s3:::%s"}
+until = functools.partial(waiting.until, seconds=60, pause=0.05)
 
 
 def catena(*words, secret=None):
     done = subprocess.run([BIN / "catena", *words], input=secret, check=True, stdout=subprocess.PIPE, text=True)
     return done.stdout
-
-
-def until(what, condition):
-    deadline = time.monotonic() + 60
-    while not condition():
-        assert time.monotonic() < deadline, f"not after a minute: {what}"
-        time.sleep(0.05)
 
 
 class Gateway:

@@ -2,6 +2,7 @@
 has only closed its sending side is still served.
 Usage: s3_abandoned.py URL CLUSTER_JSON ACCESS_LOG"""
 
+import functools
 import http.client
 import json
 import os
@@ -10,23 +11,16 @@ import signal
 import socket
 import struct
 import sys
-import time
 import urllib.parse
 
+import waiting
 from s3_harness import SECRET, check, finish
 from s3_signer import Client
 
 URL, CLUSTER, LOG = sys.argv[1], pathlib.Path(sys.argv[2]), pathlib.Path(sys.argv[3])
 BODY = os.urandom(1100 * 1024)  # enough to be staged, and little enough to be read while the nodes are paused
 owner = Client(URL, "AKIATEST", SECRET)
-
-
-def until(what, condition):
-    deadline = time.monotonic() + 30
-    while not condition():
-        if time.monotonic() > deadline:
-            sys.exit(f"FAILED: waited in vain until {what}")
-        time.sleep(0.1)
+until = functools.partial(waiting.until, seconds=30)
 
 
 def is_read(connection):

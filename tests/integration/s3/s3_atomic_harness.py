@@ -1,16 +1,17 @@
 """What the tests of transactions, renames and snapshots share. s3_atomic.sh starts their gateways."""
 
 import base64
+import functools
 import hashlib
 import io
 import json
 import os
-import time
 import unittest
 import uuid
 from pathlib import Path
 from xml.etree import ElementTree
 
+import waiting
 from s3_harness import SECRET, run
 from s3_signer import Client
 
@@ -26,18 +27,11 @@ GOVERNED = {"x-amz-object-lock-mode": "GOVERNANCE", "x-amz-object-lock-retain-un
 
 owner, writer, reader, guest = (Client(URL, name, SECRET) for name in ("AKIATEST", "WRITER", "READER", "GUEST"))
 other_gateway = Client(OTHER_URL, "AKIATEST", SECRET)
+until = functools.partial(waiting.until, pause=0.05)
 
 
 def catena(*arguments):
     return run(os.environ["S3_CATENA"], *arguments)
-
-
-def until(condition, what):
-    deadline = time.monotonic() + 90
-    while not (result := condition()):
-        assert time.monotonic() < deadline, f"timed out: {what}"
-        time.sleep(0.05)
-    return result
 
 
 def texts(answer, element):
@@ -68,7 +62,7 @@ def audit_lines(answer, count):
     def find():
         lines = [line for line in (WORK / "audit").read_text().split("\n")[:-1] if answer.headers["x-amz-request-id"] in line]
         return len(lines) >= count and [json.loads(line) for line in lines]
-    return until(find, "the audit log has the request")
+    return until("the audit log has the request", find)
 
 
 class Case(unittest.TestCase):

@@ -88,7 +88,7 @@ class Backup(Case):
         backup = WORK / "backup"
         with repeating(self.write, self.WRITERS) as steps:
             for name in ("first", "second"):
-                until(lambda: min(steps) > self.KEYS, "the bucket is filled")
+                until("the bucket is filled", lambda: min(steps) > self.KEYS)
                 called = list(steps)
                 alias = self.snapshot(name)
                 returned = list(steps)
@@ -98,7 +98,7 @@ class Backup(Case):
                 for writer in range(self.WRITERS):
                     copied = {f"{writer}/{path.name}": path.read_bytes() for path in (backup / str(writer)).iterdir()}
                     self.assertTrue(any(copied == self.state_after(writer, count) for count in range(called[writer], returned[writer] + 2)))
-                until(lambda returned=returned: all(now > then + self.KEYS for now, then in zip(steps, returned, strict=True)), "all is rewritten")
+                until("all is rewritten", lambda returned=returned: all(now > then + self.KEYS for now, then in zip(steps, returned, strict=True)))
                 self.rclone("check", "--download", f":s3:{alias}", backup)
                 print(f"{name}: {len(list(backup.glob('*/*')))} files equal the cut; {during} writes during the backup")
 
@@ -115,7 +115,7 @@ class Backup(Case):
                     self.ok(owner.request("DELETE", self.bucket, key, {"versionId": version}))
             self.configure("lifecycle", "<LifecycleConfiguration><Rule><Status>Enabled</Status><Filter/><Expiration><Days>1</Days></Expiration>"
                            "<NoncurrentVersionExpiration><NoncurrentDays>1</NoncurrentDays></NoncurrentVersionExpiration></Rule></LifecycleConfiguration>")
-            until(lambda: not texts(self.ok(owner.request("GET", self.bucket, None, {"versions": ""})), "Key"), "the rule has emptied the bucket")
+            until("the rule has emptied the bucket", lambda: not texts(self.ok(owner.request("GET", self.bucket, None, {"versions": ""})), "Key"))
             self.refused(owner.request("DELETE", self.bucket), 409, "BucketNotEmpty")
             self.assertCountEqual(texts(owner.request("GET", alias, None, {"versions": ""}), "VersionId"), [version for _, version in versions])
             for (key, version), value in versions.items():
@@ -143,7 +143,7 @@ class Features(Case):
         document = json.dumps({"Version": "2012-10-17", "Statement": [self.rule("Allow", "*Object"), self.rule("Deny", "*Object", "/theirs")]})
         (WORK / "policy").write_text(document)
         limited = Client(URL, "LIMITED", json.loads(catena("admin", "key", "create", "LIMITED", "--policy", str(WORK / "policy"), "--json"))["secret"])
-        until(lambda: limited.request("PUT", self.bucket, "mine").status == 200, "the gateway knows the key")
+        until("the gateway knows the key", lambda: limited.request("PUT", self.bucket, "mine").status == 200)
         with contextlib.closing(sdk("sts")) as sts:
             issued = sts.assume_role(RoleArn="arn:aws:iam::catena:role/any", RoleSessionName="test", Policy=document)["Credentials"]
         session = Client(URL, issued["AccessKeyId"], issued["SecretAccessKey"])
@@ -160,7 +160,7 @@ class Features(Case):
     def test_quota_of_one_bucket_fails_the_whole(self):
         full = self.new_bucket()
         catena("admin", "bucket-quota", full, "100KiB")
-        until(lambda: owner.request("PUT", full, uuid.uuid4().hex, body=LARGE).status == 403, "the quota is in effect")
+        until("the quota is in effect", lambda: owner.request("PUT", full, uuid.uuid4().hex, body=LARGE).status == 403)
         self.refused(transact(self.op("Put", "a"), self.op("Put", "b", Bucket=full, Size=len(LARGE)), values=LARGE), 403, "QuotaExceeded", Operation=1)
         self.assertEqual(self.state(), {})
 
@@ -183,12 +183,12 @@ class Features(Case):
         self.put("gone")
         rules = (b"<NotificationConfiguration><QueueConfiguration><Queue>arn:aws:sqs:::hook</Queue><Event>s3:ObjectCreated:*</Event>"
                  b"<Event>s3:ObjectRemoved:*</Event></QueueConfiguration></NotificationConfiguration>")
-        until(lambda: owner.request("PUT", self.bucket, None, {"notification": ""}, body=rules).status == 200, "the target is loaded")
+        until("the target is loaded", lambda: owner.request("PUT", self.bucket, None, {"notification": ""}, body=rules).status == 200)
         self.refused(transact(self.op("Put", "gone", {"If-None-Match": "*"}), self.op("Put", "a", Value="aborted")), 412, "PreconditionFailed")
         self.ok(transact(self.op("Delete", "gone"), self.op("Put", "a"), self.op("Check", "b", {"If-None-Match": "*"})))
         self.ok(self.rename("a", "b", {"x-amz-client-token": "t"}))
         expected = {("ObjectRemoved:Delete", "gone", None), ("ObjectCreated:Put", "a", 3), ("ObjectRemoved:Delete", "a", None), ("ObjectCreated:Copy", "b", 3)}
-        until(lambda: len(events) >= len(expected), "the events arrive")
+        until("the events arrive", lambda: len(events) >= len(expected))
         self.assertEqual(events, expected)
 
 
@@ -215,9 +215,9 @@ class Load(Case):
                 client = stack.enter_context(contextlib.closing(Stalling(URL, "WRITER", SECRET)))
                 client.request("POST", parameters={"catena-transaction": ""}, body=manifest(puts) + LARGE)
                 return transact(*puts).status == 503
-            until(stall_one_more, "the memory for transactions is used up")
+            until("the memory for transactions is used up", stall_one_more)
             self.put("0")
-        until(lambda: transact(*puts).status == 400, "the memory is free again")
+        until("the memory is free again", lambda: transact(*puts).status == 400)
         self.assertEqual(self.state(), {"0": b"old"})
         self.ok(transact(*puts, values=bytes(65536 * 100)))
 
@@ -237,7 +237,7 @@ class Load(Case):
         committed = []
 
         def insist(request):
-            return until(lambda: (answer := request()).status < 500 and answer, "the cluster answers")
+            return until("the cluster answers", lambda: (answer := request()).status < 500 and answer)
 
         def transfer(client, _thread, _round):
             reads = results(insist(lambda: multi_get(*accounts, client=client)))
@@ -254,9 +254,9 @@ class Load(Case):
         self.ok(transact(*(account | {"Action": "Put", "Value": "0"} for account in accounts)))
         processes = json.loads((WORK / "cluster/cluster.json").read_text())["processes"]
         with repeating(transfer, 4):
-            until(lambda: len(committed) > 50, "transfers commit")
+            until("transfers commit", lambda: len(committed) > 50)
             self.assertEqual(sum(map(int, self.state(self.snapshot()).values())), 0)
             os.kill(next(process["pid"] for process in processes if process["role"] == "node"), signal.SIGKILL)
             before = len(committed)
-            until(lambda: len(committed) > before + 50, "transfers commit after the kill")
+            until("transfers commit after the kill", lambda: len(committed) > before + 50)
         self.assertEqual(self.state(), {str(i): b"%d" % sum(changes.get(i, 0) for changes in committed) for i in range(len(accounts))})

@@ -12,12 +12,12 @@ import http.client
 import json
 import socket
 import sys
-import time
 import urllib.parse
 import xml.etree.ElementTree as ET
 
 from s3_harness import SECRET, TRUSTING, check, expect, fetch, finish, section
 from s3_signer import Client
+from waiting import holds_within
 
 endpoint, admin = sys.argv[1:3]
 client = Client(endpoint, "AKIATEST", SECRET)
@@ -126,10 +126,7 @@ def cors():
     expect("unknown method", configure("cors", rules.replace("HEAD", "PATCH")), 400, "InvalidRequest")
     expect("no XML", configure("cors", "<CORSConfiguration>"), 400, "MalformedXML")
     expect("delete rules", configure("cors", "", "DELETE"), 204)
-    deadline = time.time() + 10
-    while plain("OPTIONS", path, ask)[0] != 403 and time.time() < deadline:
-        time.sleep(0.1)
-    check("rules are gone", plain("OPTIONS", path, ask)[0] == 403)
+    soon("rules are gone", lambda: plain("OPTIONS", path, ask)[0] == 403, 10)
 
 
 def rule(identity, filter_, action):
@@ -140,11 +137,8 @@ def lifecycle_of(*rules):
     return "<LifecycleConfiguration>" + "".join(rules) + "</LifecycleConfiguration>"
 
 
-def until(what, condition, seconds=30):
-    deadline = time.time() + seconds
-    while not condition() and time.time() < deadline:
-        time.sleep(0.2)
-    check(what, condition())
+def soon(what, condition, seconds=30):
+    check(what, holds_within(seconds, condition, 0.2) and condition())
 
 
 def metric(name):
@@ -173,8 +167,8 @@ def versions_end():
              "<NewerNoncurrentVersions>2</NewerNoncurrentVersions></NoncurrentVersionExpiration>"),
         rule("markers", "", "<Expiration><ExpiredObjectDeleteMarker>true</ExpiredObjectDeleteMarker></Expiration>"))
     expect("set rules", client.request("PUT", box, parameters={"lifecycle": ""}, body=document.encode()), 200)
-    until("old versions end", lambda: versions("many") == 3)
-    until("a marker above nothing ends", lambda: versions("gone") == 0)
+    soon("old versions end", lambda: versions("many") == 3)
+    soon("a marker above nothing ends", lambda: versions("gone") == 0)
     check("that one", client.request("GET", box, "gone", parameters={"versionId": marker}).status == 404)
     check("not the newest", client.request("GET", box, "many").body == b"5")
     check("nor what hides something", versions("hidden") == 2)
@@ -218,8 +212,8 @@ def lifecycle():
         return client.request("HEAD", BUCKET, key).status
 
     for key in ("old/1", "old/2", "sized/big", "tagged/yes"):
-        until(key + " expires", lambda name=key: status(name) == 404)
-    until("the upload is aborted", lambda: client.request("GET", BUCKET, "old/upload", parameters={"uploadId": upload_id})
+        soon(key + " expires", lambda name=key: status(name) == 404)
+    soon("the upload is aborted", lambda: client.request("GET", BUCKET, "old/upload", parameters={"uploadId": upload_id})
           .code() == "NoSuchUpload")
     for key in ("keep/1", "keep/2", "sized/small", "tagged/no"):
         check(key + " stays", status(key) == 200)
@@ -227,10 +221,10 @@ def lifecycle():
     expect("delete rules", configure("lifecycle", "", "DELETE"), 204)
     expect("rules are gone", configure("lifecycle", "", "GET"), 404, "NoSuchLifecycleConfiguration")
     passes = metric("passes_total")
-    until("two more passes", lambda: metric("passes_total") >= passes + 2)
+    soon("two more passes", lambda: metric("passes_total") >= passes + 2)
     expect("put", client.request("PUT", BUCKET, "old/3", body=b"x"), 200)
     passes = metric("passes_total")
-    until("two more passes", lambda: metric("passes_total") >= passes + 2)
+    soon("two more passes", lambda: metric("passes_total") >= passes + 2)
     check("nothing expires without rules", status("old/3") == 200)
 
 

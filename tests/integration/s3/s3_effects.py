@@ -43,7 +43,7 @@ class Rules(Case):
         created = command("admin", "key", "create", name, "--policy", "-", "--json", text=json.dumps({"Statement": rules}))
         self.assertEqual(created.returncode, 0, created.stderr)
         client = Client(URL, name, json.loads(created.stdout)["secret"])
-        until(lambda: client.request("GET").status == 200, "the gateway knows the key")
+        until("the gateway knows the key", lambda: client.request("GET").status == 200)
         return client, created.stderr
 
     def is_public(self, key):
@@ -85,7 +85,7 @@ class Effects(Rules):
             self.put(key, headers=PRIVATE)
         self.ok(owner.request("PUT", self.bucket, "before", {"acl": ""}, PRIVATE))
         catena("admin", "bucket-public", self.bucket, "on")
-        until(lambda: self.is_public("after"), "the bucket is public")
+        until("the bucket is public", lambda: self.is_public("after"))
         self.ok(owner.request("PUT", self.bucket, "after", {"acl": ""}, PRIVATE))
         self.ok(self.append(owner, "after", PRIVATE))
         self.ok(owner.request("PUT", self.bucket, "copy", headers=PRIVATE | {"x-amz-copy-source": f"{self.bucket}/after"}))
@@ -101,7 +101,7 @@ class Effects(Rules):
         self.put("hidden")
         self.ok(owner.request("PUT", self.bucket, "hidden", {"acl": ""}, PRIVATE))
         catena("admin", "bucket-public", self.bucket, "on")
-        until(lambda: self.is_public("open"), "the bucket is public")
+        until("the bucket is public", lambda: self.is_public("open"))
         for key, sources, headers, is_public in (("mixed", ("open", "hidden"), {}, False), ("plain", ("open",), {}, True),
                                                  ("asked", ("hidden",), PUBLIC, True), ("hidden", ("hidden",), {}, False)):
             upload = {"uploadId": texts(owner.request("POST", self.bucket, key, {"uploads": ""}, headers), "UploadId")[0]}
@@ -115,7 +115,7 @@ class Effects(Rules):
         stranger, _ = self.new_key(self.rule("Allow", "PutObject"))
         self.assertIn("marked private", command("admin", "key", "explain", stranger.access_key, "GetObject", f"{self.bucket}/hidden").stdout)
         self.ok(owner.request("PUT", self.bucket, None, {"acl": ""}, PRIVATE))
-        until(lambda: not self.is_public("asked"), "the bucket's ACL has closed it")
+        until("the bucket's ACL has closed it", lambda: not self.is_public("asked"))
 
     def test_encrypted_object_is_renamed_where_encryption_is_required(self):
         self.put("plain")

@@ -13,10 +13,10 @@ import re
 import signal
 import subprocess
 import sys
-import time
 
 from s3_harness import SECRET, await_progress, check, expect, finish, section
 from s3_signer import Client
+from waiting import holds_within
 
 ONE, TWO, KEYLESS, CATENA, KEY_FILE, DIRECTORY, PID, LOG = sys.argv[1:9]
 BUCKET = "sealed"
@@ -226,9 +226,7 @@ for size in (10, 100000):
     answer = expect("put", one.request("PUT", "always", "x", body=pattern(size)), 200)
     check("encrypted unasked", answer.headers.get(SSE) == "AES256", answer.headers)
     same("get", two.request("GET", "always", "x"), pattern(size))
-until = time.monotonic() + 10  # others learn of it within two seconds
-while keyless.request("PUT", "always", "y", body=b"y").status == 200 and time.monotonic() < until:
-    time.sleep(0.1)
+holds_within(10, lambda: keyless.request("PUT", "always", "y", body=b"y").status != 200)  # others learn of it within two seconds
 expect("a gateway without keys stores nothing there", keyless.request("PUT", "always", "y", body=b"y"), 501, "NotImplemented")
 expect("delete", one.request("DELETE", "always", parameters=setting), 204)
 answer = expect("put", one.request("PUT", "always", "z", body=b"z"), 200)

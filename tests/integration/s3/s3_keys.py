@@ -11,6 +11,7 @@ import urllib.parse
 
 from s3_harness import run
 from s3_signer import Client
+from waiting import holds_within
 
 binary, cluster, one, two, secrets_path = sys.argv[1:]
 failures = 0
@@ -46,14 +47,7 @@ def keep(made):
 
 
 def within(seconds, what, condition):
-    """The time it took; complains when it did not come true."""
-    begun = time.monotonic()
-    while time.monotonic() < begun + seconds:
-        if condition():
-            return time.monotonic() - begun
-        time.sleep(0.02)
-    check(f"{what} within {seconds} s", False)
-    return seconds
+    check(f"{what} within {seconds} s", holds_within(seconds, condition, 0.02))
 
 
 def anonymous(url, method, path, query="", headers=None, body=b""):

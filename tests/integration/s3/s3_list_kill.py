@@ -17,6 +17,7 @@ import urllib.parse
 
 from s3_harness import run
 from s3_signer import Client
+from waiting import until
 
 endpoint, second, catena, cluster, bucket, wanted = sys.argv[1:7]
 account = os.environ["AWS_ACCESS_KEY_ID"], os.environ["AWS_SECRET_ACCESS_KEY"]
@@ -31,17 +32,17 @@ def page(client, token):
     parameters = {"list-type": "2", "encoding-type": "url"}
     if token is not None:
         parameters["continuation-token"] = token
-    deadline = time.monotonic() + PATIENCE_S
-    while True:
+
+    def attempt():
         try:
             answer = client.request("GET", bucket, parameters=parameters)
-            if answer.status == 200:
-                return answer.body.decode()
-            assert answer.status == 503, answer.status
         except OSError:
             client.close()
-        assert time.monotonic() < deadline, "no page in a minute"
-        time.sleep(0.05)
+            return None
+        assert answer.status in (200, 503), answer.status
+        return answer.status == 200 and answer
+
+    return until("a page arrives", attempt, PATIENCE_S, pause=0.05).body.decode()
 
 
 def listing(client, at_page=None, action=None):

@@ -17,6 +17,7 @@ import urllib.parse
 
 from s3_harness import SECRET, check, check_memory, expect, finish, is_sanitized, section
 from s3_signer import Client
+from waiting import holds_within
 
 url = urllib.parse.urlsplit(sys.argv[1])
 pid, count, size, memory = int(sys.argv[2]), int(sys.argv[3]), int(sys.argv[4]) << 20, int(sys.argv[5])
@@ -179,9 +180,7 @@ check("all downloads are whole", good == count, f"{good} of {count}")
 for reader in readers:
     reader.close()
 left = max(memory / 4, 64)
-deadline = time.monotonic() + 20
-while rss() > left and not is_sanitized(pid) and time.monotonic() < deadline:
-    time.sleep(0.2)
+holds_within(20, lambda: rss() <= left or is_sanitized(pid), 0.2)
 check_memory(pid, "afterwards memory goes back", rss() <= left, f"{rss()} MiB")
 print(f"afterwards: {rss()} MiB")
 finish()

@@ -1,6 +1,7 @@
 """The nodes are paused, so that each listing holds the gateway's only worker until it times out.
 Usage: s3_overload.py URL CLUSTER_JSON ACCESS_LOG"""
 
+import functools
 import http.client
 import json
 import os
@@ -9,23 +10,16 @@ import select
 import signal
 import socket
 import sys
-import time
 import urllib.parse
 
+import waiting
 from s3_harness import SECRET, check, finish
 from s3_signer import Client
 
 URL, CLUSTER, LOG = sys.argv[1], pathlib.Path(sys.argv[2]), pathlib.Path(sys.argv[3])
 QUEUED = 60
 owner = Client(URL, "AKIATEST", SECRET)
-
-
-def until(what, condition):
-    deadline = time.monotonic() + 30
-    while not condition():
-        if time.monotonic() > deadline:
-            sys.exit(f"FAILED: waited in vain until {what}")
-        time.sleep(0.1)
+until = functools.partial(waiting.until, seconds=30)
 
 
 def begin(method, key=None, more=""):

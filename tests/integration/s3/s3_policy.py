@@ -4,7 +4,6 @@
 import json
 import re
 import sys
-import time
 
 import boto3
 import urllib3
@@ -14,6 +13,7 @@ from botocore.exceptions import ClientError
 
 from s3_harness import SECRET, check, finish, section
 from s3_signer import Client
+from waiting import holds_within
 
 one, two, secure = sys.argv[1:4]
 BUCKET = "policies"
@@ -45,10 +45,7 @@ def message(document):
 
 def soon(what, condition):
     """Like other settings: within two seconds, everywhere."""
-    deadline = time.monotonic() + 4 # this machine may be busy
-    while not condition() and time.monotonic() < deadline:
-        time.sleep(0.05)
-    check(what, condition())
+    check(what, holds_within(4, condition, 0.05) and condition()) # this machine may be busy
 
 
 def statement(effect, principal, action, resource, **more):

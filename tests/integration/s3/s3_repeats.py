@@ -16,7 +16,7 @@ def named(name):
 class Repeats(Case):
     def limit(self, size, *command):
         catena("admin", *(command or ("bucket-quota", self.bucket)), str(size))
-        until(lambda: owner.request("PUT", self.bucket, uuid.uuid4().hex, body=bytes(size + 1)).status == 403, "the quota holds")
+        until("the quota holds", lambda: owner.request("PUT", self.bucket, uuid.uuid4().hex, body=bytes(size + 1)).status == 403)
 
     def keep_versions(self):
         """So that writing a key again needs room again."""

@@ -14,6 +14,7 @@ import urllib.parse
 
 from s3_harness import SECRET, check, expect, finish
 from s3_signer import Client
+from waiting import holds_within
 
 PLAIN, SECURE, CROWDED, LITTLE = sys.argv[1:]
 SLOW_SECONDS = 7  # longer than --idle and than the 5 s of a closing connection
@@ -125,9 +126,7 @@ def a_steady_download_keeps_its_slot_and_one_that_stops_loses_it(url):
     _, response = get(url, "large")
     read_slowly(response, lambda: statuses.add(other.request("HEAD", "slow", "large").status))
     end = time.monotonic() + 30
-    while other.request("HEAD", "slow", "large").status != 200 and time.monotonic() < end:
-        time.sleep(0.1)
-    return statuses == {503} and time.monotonic() < end
+    return holds_within(30, lambda: other.request("HEAD", "slow", "large").status == 200) and statuses == {503} and time.monotonic() < end
 
 
 owner = Client(PLAIN, "AKIATEST", SECRET)

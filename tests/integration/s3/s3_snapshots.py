@@ -101,7 +101,7 @@ class Snapshots(Case):
         self.put("k")
         alias = self.snapshot()
         catena("admin", "bucket-public", self.bucket, "on")
-        until(lambda: guest.request("GET", self.bucket, "k").status == 200, "the bucket is public")
+        until("the bucket is public", lambda: guest.request("GET", self.bucket, "k").status == 200)
         self.refused(transact(self.op("Check", "k", {"If-Match": "*"}), client=guest), 403, "AccessDenied")
         for key in (None, "k"):
             self.refused(guest.request("GET", alias, key), 403, "AccessDenied")

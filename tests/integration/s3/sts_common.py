@@ -1,12 +1,12 @@
 """What the tests of temporary credentials share. sts.sh sets the variables."""
 
+import functools
 import json
 import os
 import pathlib
-import sys
-import time
 
 import boto3
+import waiting
 from botocore.config import Config
 from botocore.exceptions import ClientError
 from s3_harness import SECRET, check
@@ -16,6 +16,7 @@ WORK = pathlib.Path.home()
 ROOT = {"AccessKeyId": "AKIATEST", "SecretAccessKey": SECRET}
 READER = {"AccessKeyId": "AKIAREAD", "SecretAccessKey": "secret-of-the-reader"}
 ROLE = "arn:aws:iam::catena:role/"
+until = functools.partial(waiting.until, seconds=30)
 
 
 def client(service, credentials, url=None, **options):
@@ -49,15 +50,6 @@ def outcome(call, *arguments, **parameters):
 def refused(what, code, call, *arguments, naming="", **parameters):
     got = outcome(call, *arguments, **parameters)
     check(f"{what} gets {code}", got.startswith(code + ":") and naming in got, got)
-
-
-def until(what, condition):
-    deadline = time.monotonic() + 30
-    while not (result := condition()):
-        if time.monotonic() > deadline:
-            sys.exit(f"FAILED: waited in vain until {what}")
-        time.sleep(0.1)
-    return result
 
 
 def audited(gateway, member, credentials):

@@ -6,8 +6,8 @@ import subprocess
 import time
 from http.client import HTTPConnection
 
-import network
 from content import PLAIN, PULSE, ROOT_KEY, ROOT_SECRET, S3, VERSIONED
+from namespaces import Router, cluster_address
 from system import Failure, insist, require, slowdown
 
 SETTINGS = {
@@ -22,13 +22,13 @@ COPIED = re.compile(r'^catena_node_(?:copied_bytes_total\{.*direction="in".*\}|f
 
 
 class Host:
-    def __init__(self, number, count, disks, logs):
+    def __init__(self, number, router, disks, logs):
         """Only the first disk is ever damaged. It has the master."""
         self.number = number
         self.disks = disks
-        self.disk = disk = disks[0]
+        self.disk = disks[0]
         self.directories = [disk.directory / "data" for disk in disks]
-        self.address, self.prefix = network.connect(number, count, disk.directory.parent)
+        self.address, self.prefix = (cluster_address(number), router.on(number)) if router else ("127.0.0.1", [])
         self.directory = self.directories[0]
         self.log = logs / f"host-{number}.log"
         self.log_start = 0
@@ -75,7 +75,8 @@ class Cluster:
     def __init__(self, programs, disks, logs, patience):
         """`disks` has a list for each host."""
         self.catena = programs / "catena"
-        self.hosts = [Host(number, len(disks), own, logs) for number, own in enumerate(disks, 1)]
+        router = Router(range(1, len(disks) + 1)) if len(disks) > 1 else None
+        self.hosts = [Host(number, router, own, logs) for number, own in enumerate(disks, 1)]
         self.console = self.hosts[-1]  # the last host to be damaged
         self.is_coded = len(disks[0]) > 1
         self.has_default_timeouts = False

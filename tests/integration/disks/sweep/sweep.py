@@ -17,13 +17,13 @@ from collections import Counter
 from concurrent.futures import ThreadPoolExecutor, as_completed
 from pathlib import Path
 
+sys.path.append(str(Path(__file__).resolve().parents[3] / "lib"))
 import report
 from cells import MOMENTS, PLACEMENTS, Cell
 from disks import MKFS
+from namespaces import UNSHARE
 
 HERE = Path(__file__).resolve().parent
-# When the first process of the namespaces ends, the kernel ends all others, and frees the mounts and loop devices.
-UNSHARE = ["setpriv", "--pdeathsig", "KILL", "unshare", "--net", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc"]
 HOLDS_RECORDS = re.compile(r"/(N\.(sst:.*|seg|journal|log)|MANIFEST-N)$")
 TASK_SECONDS = 1200
 
@@ -127,8 +127,8 @@ class Sweep:
         start = time.monotonic()
         with (logs / "harness.log").open("w") as errors:
             process = subprocess.Popen([*UNSHARE, sys.executable, "-B", HERE / "task.py", json.dumps(fields, default=str)],
-                                       env=os.environ | {"PYTHONPATH": str(HERE.parents[1] / "lib")}, stdout=subprocess.PIPE,
-                                       stderr=errors)
+                                       env=os.environ | {"PYTHONPATH": f"{HERE.parents[1]}/lib:{HERE.parents[2]}/lib"},
+                                       stdout=subprocess.PIPE, stderr=errors)
         self.processes.add(process)
         try:
             result = json.loads(process.communicate(timeout=TASK_SECONDS)[0])

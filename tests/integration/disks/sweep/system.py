@@ -6,6 +6,8 @@ import subprocess
 import time
 from pathlib import Path
 
+from waiting import Timeout, until
+
 SLOWDOWN_MAX = 5
 
 
@@ -44,18 +46,18 @@ def cpu_seconds():
     return ticks / os.sysconf("SC_CLK_TCK")
 
 
-class Deadline:
+class Clock:
     """Its time passes more slowly while more threads want to run than there are CPUs, so that load fails no cell."""
 
-    def __init__(self, seconds):
-        self.left = seconds
+    def __init__(self):
+        self.seconds = 0
         self.looked_at = time.monotonic()
 
-    def has_passed(self):
+    def __call__(self):
         now = time.monotonic()
-        self.left -= (now - self.looked_at) / slowdown()
+        self.seconds += (now - self.looked_at) / slowdown()
         self.looked_at = now
-        return self.left < 0
+        return self.seconds
 
 
 def slowdown():
@@ -64,15 +66,11 @@ def slowdown():
 
 def insist(step, seconds, pause=0.05):
     """Repeats the step until it raises no Failure, with ever longer pauses."""
-    deadline = Deadline(seconds)
-    while True:
-        try:
-            return step()
-        except Failure:
-            if deadline.has_passed():
-                raise
-        time.sleep(pause)
-        pause = min(pause * 1.3, 0.5 * slowdown())
+    try:
+        return until("the step works", lambda: [step()], seconds, tolerate=Failure, clock=Clock(),
+                     pause=lambda waited: min(pause + 0.3 * waited, 0.5 * slowdown()))[0]
+    except Timeout as timeout:
+        raise timeout.__cause__ from None  # cells are counted by its reason
 
 
 def require(condition, reason, detail=""):

@@ -101,7 +101,7 @@ class Access(Case):
 
     def test_bucket_that_is_public_by_policy_can_be_made_private(self):
         def anonymous_gets(status):
-            until(lambda: fetch(f"{S3}/{self.bucket}/a")[0] == status, f"an anonymous GET gets {status}")
+            until(f"an anonymous GET gets {status}", lambda: fetch(f"{S3}/{self.bucket}/a")[0] == status)
         self.put("a")
         self.open_by_policy()
         anonymous_gets(200)

@@ -80,7 +80,7 @@ class Buckets(Case):
 
     def test_policy_and_public_access(self):
         def anonymous_gets(status):
-            until(lambda: fetch(f"{S3}/{self.bucket}/FOLDER/a")[0] == status, f"an anonymous GET gets {status}")
+            until(f"an anonymous GET gets {status}", lambda: fetch(f"{S3}/{self.bucket}/FOLDER/a")[0] == status)
         self.put("FOLDER/a")
         self.visit("settings")
         browser.click("Edit policy")
@@ -158,7 +158,7 @@ class Buckets(Case):
 class Keys(Case):
     def test_key_from_creation_to_revocation(self):
         def gets(method, secret, status):
-            until(lambda: s3(method, self.bucket, "a", credentials=("APP", secret)).status == status, f"{method} gets {status}")
+            until(f"{method} gets {status}", lambda: s3(method, self.bucket, "a", credentials=("APP", secret)).status == status)
         self.put("a")
         visit("keys")
         browser.click("Create key")
@@ -203,7 +203,7 @@ class Keys(Case):
         browser.click("Edit policy")
         browser.fill({"Start from an example": "Read and write a folder"})
         browser.answer("Save", {"JSON document": browser.value("JSON document").replace("BUCKET", self.bucket)})
-        until(lambda: s3("GET", self.bucket, "FOLDER/a", credentials=("NARROW", secret)).status == 200, "the policy applies")
+        until("the policy applies", lambda: s3("GET", self.bucket, "FOLDER/a", credentials=("NARROW", secret)).status == 200)
         sign_in("NARROW", secret)
         visit("keys")
         browser.sees("does not have the admin right")
@@ -262,7 +262,7 @@ class Nodes(Case):
         before = passes()
         browser.click("Start scrub")
         browser.answer("Start")
-        until(lambda: passes() != before, "a scrub has begun")
+        until("a scrub has begun", lambda: passes() != before)
 
     def test_old_status_is_not_shown_as_current(self):
         browser.sees("4 nodes")

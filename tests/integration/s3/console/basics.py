@@ -41,7 +41,7 @@ class Basics(Case):
         for label in ("a/", "b/", "Download fox & hen.txt"):
             browser.click(label)
         saved = WORK / "downloads" / "fox & hen.txt"
-        until(lambda: saved.exists() and saved.read_text() == "<i>a/b/fox & hen.txt", "the download")
+        until("the download", lambda: saved.exists() and saved.read_text() == "<i>a/b/fox & hen.txt")
 
     def test_upload_replaces_only_after_confirmation(self):
         self.visit("objects", prefix="a/")
@@ -56,7 +56,7 @@ class Basics(Case):
         self.assertEqual(self.get("a/new file.txt").body, b"first")
         browser.click("Replace")
         browser.answer("Replace")
-        until(lambda: self.get("a/new file.txt").body == b"second", "the object is replaced")
+        until("the object is replaced", lambda: self.get("a/new file.txt").body == b"second")
 
     def test_what_cannot_work_says_why(self):
         self.put("a")

@@ -1,13 +1,14 @@
 """Drives a headless Chromium through its debugging pipe, with real mouse and keyboard events."""
 
 import base64
+import functools
 import json
 import os
 import subprocess
-import time
 from pathlib import Path
 
-DEADLINE_S = 60
+import waiting
+
 KEY_CODES = {"Tab": 9, "Enter": 13, "Escape": 27, " ": 32, "ArrowRight": 39, "/": 191}
 # The tests' names lead to loopback, and no other name resolves.
 RESOLVER = "MAP nas 127.0.0.1, MAP *.test 127.0.0.1, MAP * ~NOTFOUND, EXCLUDE 127.0.0.1"
@@ -18,16 +19,7 @@ window.controls = () => [...scope()?.querySelectorAll('a, button, input, select,
   .filter((e) => !e.disabled && e.checkVisibility());
 window.control = (label) => controls().findLast((e) => labelOf(e) === label);
 """
-
-
-def until(condition, what):
-    """Returns the first true result of condition(). `what` is a text, or a function that makes one."""
-    deadline = time.monotonic() + DEADLINE_S
-    while not (result := condition()):
-        if time.monotonic() > deadline:
-            raise AssertionError(f"not in time: {what() if callable(what) else what}")
-        time.sleep(0.05)
-    return result
+until = functools.partial(waiting.until, seconds=60, pause=0.05)
 
 
 class Browser:
@@ -46,7 +38,7 @@ class Browser:
         self.session = {}
         self.events = []
         self.call("Browser.setDownloadBehavior", behavior="allow", downloadPath=str(work / "downloads"))
-        tab = until(self.tabs, "the first tab")[0]
+        tab = until("the first tab", self.tabs)[0]
         self.session = self.call("Target.attachToTarget", targetId=tab["targetId"], flatten=True)
         for domain in ("Page", "Runtime", "Log"):
             self.call(f"{domain}.enable")
@@ -101,12 +93,9 @@ class Browser:
         return answer["result"].get("value")
 
     def wait(self, script, *arguments):
-        def attempt():
-            try:
-                return self.run(script, *arguments)
-            except RuntimeError:  # the page was replaced during the call
-                return None
-        return until(attempt, lambda: f"{script} {arguments}; the page says: {self.text()[-1500:]!r}")
+        """A RuntimeError says that the page was replaced during the call."""
+        return until(lambda: f"{script} {arguments}; the page says: {self.text()[-1500:]!r}", lambda: self.run(script, *arguments),
+                     tolerate=RuntimeError)
 
     def text(self):
         return self.run("document.body.innerText")

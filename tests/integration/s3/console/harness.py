@@ -63,7 +63,7 @@ def sign_in(key="OPERATOR", secret=SECRET, origin=LAN):
         return
     if current:
         sign_out()
-    until(lambda: s3("GET", credentials=(key, secret)).status == 200, "the gateway knows the key")
+    until("the gateway knows the key", lambda: s3("GET", credentials=(key, secret)).status == 200)
     visit("sign-in")
     browser.fill({"Access key": key, "Secret": secret})
     browser.click("Sign in")

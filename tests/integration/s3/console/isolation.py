@@ -56,7 +56,7 @@ class Isolation(Case):
             self.assertEqual(browser.run(send, f"{LAN}/status"), "refused")
             browser.run("""new Promise((onload) =>
               document.body.append(Object.assign(document.createElement('iframe'), {src: $[0], onload})))""", LAN)
-            until(lambda: browser.run("true") and "frame-ancestors" in json.dumps(browser.problems()), "the frame is refused")
+            until("the frame is refused", lambda: browser.run("true") and "frame-ancestors" in json.dumps(browser.problems()))
         self.assertEqual(browser.run(send, links[0]), "refused", "S3 admits only the console's origin")
         self.assertNotIn("FOREIGN", json.dumps(catena("admin", "key", "list")))
 
@@ -82,7 +82,7 @@ class Isolation(Case):
         self.put("a.pdf", DOCUMENTS["text/html"].encode())
         self.visit("object", key="a.pdf")
         browser.click("Open the PDF in a new tab")
-        tab, = until(lambda: [tab for tab in browser.tabs() if tab["url"].startswith(LAN_S3)], "the new tab")
+        tab, = until("the new tab", lambda: [tab for tab in browser.tabs() if tab["url"].startswith(LAN_S3)])
         browser.call("Target.closeTarget", targetId=tab["targetId"])
         self.assertIn("response-content-type=application%2Fpdf", tab["url"])
         self.assertFalse(tab["canAccessOpener"])

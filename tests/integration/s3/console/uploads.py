@@ -36,7 +36,7 @@ class Uploads(Case):
         self.put("large.bin", b"from another writer")
         browser.click("Retry 1 file")
         browser.click("Skip")
-        until(lambda: self.stored("uploads", "Key") == [], "the upload is aborted")
+        until("the upload is aborted", lambda: self.stored("uploads", "Key") == [])
         self.assertEqual(self.get("large.bin").body, b"from another writer")
 
     def test_cancel_leaves_nothing(self):
@@ -47,7 +47,7 @@ class Uploads(Case):
         browser.choose(self.file("large.bin", LARGE))
         browser.wait("document.querySelector('#uploads progress')?.value > 0")
         browser.click("Cancel uploads")
-        until(lambda: self.stored("uploads", "Key") == [], "the upload is aborted")
+        until("the upload is aborted", lambda: self.stored("uploads", "Key") == [])
         self.assertEqual(self.keys(), [])
 
     def test_large_object_is_replaced_in_a_secure_context(self):
@@ -72,12 +72,12 @@ class Uploads(Case):
 
     def test_refused_upload_says_why_and_can_be_retried(self):
         catena("admin", "bucket-quota", self.bucket, "1KiB")
-        until(lambda: s3("PUT", self.bucket, os.urandom(8).hex(), body=bytes(2048)).status == 403, "the quota applies")
+        until("the quota applies", lambda: s3("PUT", self.bucket, os.urandom(8).hex(), body=bytes(2048)).status == 403)
         self.visit("objects")
         browser.choose(self.file("large.bin", LARGE))
         browser.sees("QuotaExceeded")
         catena("admin", "bucket-quota", self.bucket, "1GiB")
-        until(lambda: s3("PUT", self.bucket, "probe", body=bytes(2048)).status == 200, "the new quota applies")
+        until("the new quota applies", lambda: s3("PUT", self.bucket, "probe", body=bytes(2048)).status == 200)
         browser.click("Retry 1 file")
         browser.sees("1 file uploaded")
         self.assertTrue(self.get("large.bin").body == LARGE)

@@ -1,6 +1,7 @@
 """The gateway of the sweep, and the ways to sign a request to it."""
 
 import base64
+import functools
 import hashlib
 import hmac
 import json
@@ -14,12 +15,14 @@ from dataclasses import dataclass, field
 from functools import cache
 from urllib.parse import urlencode
 
+import waiting
 from cryptography.hazmat.primitives import hashes
 from cryptography.hazmat.primitives.asymmetric import ec, utils
 from s3_signer import encode, sha256, sign
 
 SECRET = "secret-of-the-sweep"
 ISSUER = "https://sso.example.test"
+until = functools.partial(waiting.until, seconds=60, pause=0.02)
 
 
 @dataclass(frozen=True)
@@ -83,14 +86,6 @@ class Connection:
         elif method != "HEAD":
             answer.body = self.file.read(int(answer.headers.get("content-length", 0)))
         return answer
-
-
-def until(what, condition):
-    deadline = time.monotonic() + 60
-    while not (result := condition()):
-        assert time.monotonic() < deadline, f"waited in vain until {what}"
-        time.sleep(0.02)
-    return result
 
 
 def element(answer, name):
