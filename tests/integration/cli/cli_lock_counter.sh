@@ -5,21 +5,16 @@
 #   cli_lock_counter.sh BIN [unfenced]     unfenced: without tokens the count has to go wrong
 # The hosts are network namespaces; without root: skipped (77).
 set -uo pipefail
-. "$(dirname "$0")/../lib/skip.sh"
-in_network_namespace "$@"
+. "$(dirname "$0")/../../lib/namespaces.sh"
+in_namespaces -n "$@"
 . "$(dirname "$0")/../lib/daemons.sh"
 . "$(dirname "$0")/../lib/commands.sh"
 net=10.78.3 rounds=20
 export catena unfenced=${2:-}
 [ -z "$unfenced" ] || rounds=4
 
-unshare -n sleep 1000 &
-far=$!
-until [ "$(readlink "/proc/$far/ns/net")" != "$(readlink /proc/self/ns/net)" ]; do :; done
-ip link set lo up
-ip link add port type veth peer name cable netns "$far" || no_namespaces
-ip addr add "$net.1/24" dev port && ip link set port up
-nsenter -t "$far" -n sh -c "ip addr add $net.2/24 dev cable; ip link set cable up"
+add_switch "$net.1"
+new_host far "$net.2"
 choose_addresses() { address_of[master-1]=$net.1:7000; }
 node() { start_node "$1" --listen "$net.1:710$1"; }
 found 1
@@ -50,7 +45,7 @@ raise() { # FAULT HOLDER: the command under the lock
 }
 export -f raise
 raiser() { # NUMBER
-    local round fault host=$(($1 % 2 ? far : $$))
+    local round fault host=$(($1 % 2 ? ${network_of[far]} : $$))
     for round in $(seq $rounds); do
         case $((($1 + round) % 20)) in 5) fault=paused ;; 15) fault=killed ;; *) fault=none ;; esac
         (exec nsenter -t "$host" -n "$catena" lock --ttl 1500ms count/turn -- bash -c "raise $fault $BASHPID")

@@ -2,21 +2,15 @@
 # server.sh BIN CASE...: `catena server` on one host. The test has its own network and mounts, so it uses the default
 # ports, and its commands can find no other server.
 set -u
-# shellcheck source=tests/integration/lib/skip.sh
-. "$(dirname "$0")/../lib/skip.sh"
-if [ "${INSIDE:-}" != yes ]; then
-    namespaces=-nm
-    unshare "$namespaces" true 2>/dev/null || namespaces=-rnm
-    unshare "$namespaces" true 2>/dev/null || no_namespaces
-    INSIDE=yes exec unshare "$namespaces" "$0" "$@"
-fi
+# shellcheck source=tests/lib/namespaces.sh
+. "$(dirname "$0")/../../lib/namespaces.sh"
+in_namespaces "-nm -rnm" "$@"
 # shellcheck source=tests/integration/lib/daemons.sh
 . "$(dirname "$0")/../lib/daemons.sh"
 # shellcheck source=tests/integration/cli/server_mishaps.sh
 . "$repository/tests/integration/cli/server_mishaps.sh"
 # shellcheck source=tests/integration/cli/server_alarms.sh
 . "$repository/tests/integration/cli/server_alarms.sh"
-ip link set lo up
 unset "${!CATENA_@}" "${!AWS_@}" NOTIFY_SOCKET STATE_DIRECTORY HTTP_PROXY http_proxy
 export PATH=$bin:$PATH AWS_EC2_METADATA_DISABLED=true AWS_DEFAULT_REGION=us-east-1
 

@@ -5,19 +5,13 @@
 #   cut_off.sh BIN PROGRAM     PROGRAM: the test program steady
 # Without root, or without namespaces: skipped (77).
 set -uo pipefail
-. "$(dirname "$0")/../lib/skip.sh"
-in_network_namespace "$@"
+. "$(dirname "$0")/../../lib/namespaces.sh"
+in_namespaces -n "$@"
 . "$(dirname "$0")/../lib/daemons.sh"
 masters=10.78.1 nodes=10.78.2
 
-unshare -n sleep 1000 &
-client=$!
-until [ "$(readlink "/proc/$client/ns/net")" != "$(readlink /proc/self/ns/net)" ]; do :; done
-ip link set lo up
-ip link add port type veth peer name cable netns "$client" || no_namespaces
-ip addr add "$masters.1/24" dev port && ip addr add "$nodes.1/24" dev port && ip link set port up
-as_client() { nsenter -t "$client" -n "$@"; }
-as_client sh -c "ip link set lo up; ip addr add $masters.9/24 dev cable; ip addr add $nodes.9/24 dev cable; ip link set cable up"
+add_switch "$masters.1" "$nodes.1"
+new_host client "$masters.9" "$nodes.9"
 
 choose_addresses() {
     local i
@@ -32,7 +26,7 @@ healthy
 "$catena" mb load >/dev/null || die "mb"
 
 mkfifo "$work/go-on"
-as_client "$2" load <"$work/go-on" >"$work/load" 2>&1 &
+on client "$2" load <"$work/go-on" >"$work/load" 2>&1 &
 load=$!
 exec 5>"$work/go-on"
 done_so_far() { awk '/operations$/ { n = $1 } END { print n + 0 }' "$work/load"; }
@@ -45,10 +39,10 @@ works() {
 has_all() { status_is "all(.chains[]; [.members[] | select(.role != \"joiner\") | .node] | sort == $1)"; }
 
 (umask 077 && echo 'key AKIATEST secret-of-the-test *:owner' >"$work/keys")
-nsenter -t "$client" -n "$bin/catena-gateway" --keys "$work/keys" --listen 127.0.0.1:8000 >"$work/gateway.log" 2>&1 </dev/null &
+nsenter -t "${network_of[client]}" -n "$bin/catena-gateway" --keys "$work/keys" --listen 127.0.0.1:8000 >"$work/gateway.log" 2>&1 </dev/null &
 pid_of[gateway]=$!
 s3_put() { # KEY HEADERS: through the gateway, which is where the client is
-    as_client python3 -c "from s3_signer import Client
+    on client python3 -c "from s3_signer import Client
 answer = Client('http://127.0.0.1:8000', 'AKIATEST', 'secret-of-the-test').request('PUT', 'load', '$1', headers=$2)
 raise SystemExit(answer.status != 200 and f'{answer.status} {answer.body}')"
 }
@@ -57,8 +51,8 @@ copied_onto_itself() { s3_put own "{'x-amz-copy-source': 'load/own', 'x-amz-meta
 copied_onto_itself before || complain "no copy onto itself"
 
 works "its beginning"
-as_client ip addr del "$masters.9/24" dev cable
-refused 6 "no server could be reached" nsenter -t "$client" -n "$catena" status --timeout 2
+on client ip addr del "$masters.9/24" dev cable
+refused 6 "no server could be reached" nsenter -t "${network_of[client]}" -n "$catena" status --timeout 2
 copied_onto_itself after || complain "no copy onto itself without masters"
 
 kill_9 node-1

@@ -4,38 +4,21 @@
 #     links.sh DIRECTORY_OF_BINARIES [SECONDS_OUT]
 # Without root, or without namespaces: skipped (77).
 set -u
-. "$(dirname "$0")/../lib/skip.sh"
-in_network_namespace "$@"
+. "$(dirname "$0")/../../lib/namespaces.sh"
+in_namespaces -n "$@"
 bin=$1 out_s=${2:-8} limit_ms=3000
-dir=$(mktemp -d) hosts=()
+dir=$(mktemp -d)
 declare -A programs
 finish() {
     kill "${programs[@]}" && wait "${programs[@]}"
-    kill "${hosts[@]}" && wait
     rm -rf "$dir"
 } 2>/dev/null
 trap finish EXIT
 fail() { echo "FAILED: $*"; tail -n 5 "$dir"/*.log; exit 1; }
 now_ms() { echo $(($(date +%s%N) / 1000000)); }
 
-# Each host is a namespace, this one is the switch between them: when it is off, all hosts still see
-# a cable, and packets vanish, as they do on the way through a real network.
-host() { # NUMBER
-    unshare -n sleep 1000 &
-    hosts[$1]=$!
-    until [ "$(readlink "/proc/$!/ns/net")" != "$(readlink /proc/self/ns/net)" ]; do :; done
-    ip link add "port$1" type veth peer name cable netns "$!" || no_namespaces
-    ip link set "port$1" master switch up
-    nsenter -t "$!" -n sh -c "ip link set lo up; ip addr add 10.77.0.$1/24 dev cable; ip link set cable up"
-}
-ip link add switch type bridge || no_namespaces
-ip link set switch up
-for number in 1 2 3; do host $number; done
-on() { # NUMBER COMMAND...
-    local number=$1
-    shift
-    nsenter -t "${hosts[number]}" -n "$@"
-}
+add_switch
+for number in 1 2 3; do new_host $number 10.77.0.$number; done
 
 echo value >"$dir/value"
 uuid=$(cat /proc/sys/kernel/random/uuid)
@@ -44,7 +27,7 @@ founders=1=10.77.0.1:7000,2=10.77.0.2:7000,3=10.77.0.3:7000
 start() { # NAME HOST PROGRAM ARGUMENT...
     local name=$1 host=$2
     shift 2
-    nsenter -t "${hosts[host]}" -n "$@" --dir "$dir/$name" >"$dir/$name.log" 2>&1 &
+    nsenter -t "${network_of[$host]}" -n "$@" --dir "$dir/$name" >"$dir/$name.log" 2>&1 &
     programs[$name]=$!
 }
 for number in 1 2 3; do
@@ -72,9 +55,9 @@ for number in 1 2 3; do
     on 1 "$bin/catena" status --json | grep "10.77.0.$number:7100" >/dev/null || fail "node $number says another address"
 done
 
-ip link set switch down
+set_switch down
 sleep "$out_s"
-ip link set switch up
+set_switch up
 took=$(wait_for 60000 "$bin/catena" put -q "$dir/value" links/second) || fail "no put after the network was back"
 echo "first put $took ms after the network was back"
 [ "$took" -le $limit_ms ] || fail "that is more than $limit_ms ms"

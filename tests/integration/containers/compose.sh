@@ -66,13 +66,10 @@ three_containers() {
 # Each host is a network namespace with an engine of its own.
 three_hosts() {
     local i
-    ip link add lan up type bridge
-    ip address add 192.0.2.254/24 dev lan
+    add_switch 192.0.2.254
     for i in 3 2 1; do
-        ip netns add "host$i"
-        ip link add "port$i" up master lan type veth peer name eth0 netns "host$i"
-        printf '%s\n' "address add 192.0.2.$i/24 dev eth0" "link set eth0 up" "link set lo up" | ip -n "host$i" -batch -
-        start_engine "host$i" nsenter "--net=/run/netns/host$i"
+        new_host "host$i" "192.0.2.$i"
+        start_engine "host$i" nsenter -t "${network_of[host$i]}" -n
         compose "host$i" up -d
     done
     wait_for_cluster host1 catena

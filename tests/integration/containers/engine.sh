@@ -1,17 +1,13 @@
 # shellcheck shell=bash disable=SC2034 # the scripts that source this file use the variables
 # A private Podman for one test, in network and mount namespaces of its own, and S3 checks that the tests share.
 # Sourced with $1 = the directory with the images of build.sh.
-. "$(dirname "$0")/../lib/skip.sh"
+. "$(dirname "$0")/../../lib/namespaces.sh"
 [ "$(id -u)" = 0 ] || skip "running containers needs root"
-if [ "${INSIDE:-}" != yes ]; then
-    unshare --net --mount true 2>/dev/null || no_namespaces
-    INSIDE=yes exec unshare --net --mount "$0" "$@"
-fi
+in_namespaces -nm "$@"
 . "$(dirname "$0")/../lib/daemons.sh"
 images=$1
 image=localhost/catena
 
-ip link set lo up
 # Podman keeps locks and network state in these, whatever its configuration says.
 mount -t tmpfs tmpfs /run && mount -t tmpfs tmpfs /dev/shm || exit 1
 export CONTAINERS_STORAGE_CONF=$work/storage.conf CONTAINERS_CONF=$work/containers.conf

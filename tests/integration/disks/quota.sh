@@ -8,9 +8,9 @@
 # the objects that are deleted (R142). "late": the quota is set after a crash, so it is RocksDB's flush of the WAL that
 # finds it. "persistent": the other program also takes what the node releases.
 set -uo pipefail
-if [ "$2" = server ] && [ "${INSIDE:-}" != yes ] && unshare -n true 2>/dev/null; then # for the default ports
-    INSIDE=yes exec unshare -n "$0" "$@"
-fi
+# shellcheck source=tests/lib/namespaces.sh
+. "$(dirname "$0")/../../lib/namespaces.sh"
+[ "$2" != server ] || in_namespaces -n "$@" # for the default ports
 # shellcheck source=tests/integration/lib/daemons.sh
 . "$(dirname "$0")/../lib/daemons.sh"
 
@@ -42,7 +42,6 @@ begin() {
     esac
 }
 if [ "$kind" = server ]; then
-    { [ "${INSIDE:-}" = yes ] && ip link set lo up; } || die "no network namespace"
     export CATENA_SERVER=$disk/data
     begin
     until_true 60 "that the server is ready" "$catena" health ready

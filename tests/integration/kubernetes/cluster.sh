@@ -7,7 +7,7 @@
 #   cluster.sh down                   stops everything; fails if a setting of the machine has changed
 #   cluster.sh kill-node|start-node N from inside: cuts the node's link and kills its processes, or starts it again
 set -euo pipefail
-. "$(dirname "$0")/../lib/skip.sh"
+. "$(dirname "$0")/../../lib/namespaces.sh"
 : "${WORK:?must name a directory}" "${PROGRAMS:?must name the directory of install.sh}"
 self=$(readlink -f "$0")
 state=$WORK/state
@@ -94,8 +94,8 @@ check_read_only() {
 
 # For the control plane's namespace, through which the nodes route. Every link is the bridge or leads to a node.
 check_no_route_out() {
-    ip -json route | jq -e 'all(.dev == "br0" and .dst != "default")' >/dev/null || fail "a route leads out"
-    ip -json link show up | jq -e 'all(.ifname // "lo" | test("^(lo|br0|n[0-9])$"))' >/dev/null || fail "a link leads out"
+    ip -json route | jq -e 'all(.dev == "switch" and .dst != "default")' >/dev/null || fail "a route leads out"
+    ip -json link show up | jq -e 'all(.ifname // "lo" | test("^(lo|switch|port-[0-9])$"))' >/dev/null || fail "a link leads out"
 }
 
 check_no_privileged_pods() {
@@ -120,10 +120,8 @@ isolate_control_plane() {
     mount -o remount,bind,ro /
     cd "$state"
     hostname control
-    ip link add br0 address 02:00:00:00:00:01 type bridge
-    ip address add 10.200.0.1/24 dev br0
-    ip link set br0 up
-    ip route add 10.96.0.0/16 dev br0
+    add_switch 10.200.0.1
+    ip route add 10.96.0.0/16 dev switch
     for n in "${nodes[@]}"; do ip route add "10.244.$n.0/24" via "10.200.0.1$n"; done
     [ ! -e /proc/sys/net/bridge ] || echo 0 >/proc/sys/net/bridge/bridge-nf-call-iptables
     nft list ruleset
@@ -187,9 +185,8 @@ serve_requests() {
             exec unshare --net --mount --uts --ipc --cgroup --pid --fork "$self" as-node "$n"
         ) >>"log/n$n" 2>&1 3<&- &
         echo "$!" >"n$n/pid"
-        await 60 test ! "/proc/$!/ns/net" -ef /proc/1/ns/net
-        ip link add "n$n" type veth peer name eth0 address "02:00:00:00:00:1$n" netns "$!"
-        ip link set "n$n" master br0 up
+        adopt_network "$n" "$!"
+        plug_in "$n"
         check_no_route_out
     done 3<>requests
 }
@@ -205,8 +202,8 @@ run_node() {
     mount --bind lib /var/lib
     mount --bind log /var/log
     mount --make-rshared /
-    await 60 ip link set eth0 up
-    ip address add "10.200.0.1$n/24" dev eth0
+    await 60 ip link set cable address "02:00:00:00:00:1$n" up # the same after a restart
+    ip address add "10.200.0.1$n/24" dev cable
     ip route add default via 10.200.0.1
     for other in "${nodes[@]}"; do [ "$other" = "$n" ] || ip route add "10.244.$other.0/24" via "10.200.0.1$other"; done
     echo 1 >/proc/sys/net/ipv4/ip_forward
@@ -326,7 +323,7 @@ down) down ;;
 start-node) echo "$2" >"$state/requests" ;;
 kill-node)
     [ /proc/1/cwd -ef "$state" ] || fail "kill-node works only inside the cluster"
-    ip link delete "n$2" # first, so that no connection is closed
+    ip link delete "port-$2" # first, so that no connection is closed
     kill -KILL "$(child_of "$(cat "$state/n$2/pid")")"
     ;;
 as-root) # The capabilities arrive with the first exec after the ids are mapped.

@@ -12,13 +12,6 @@ skip_part() { echo "SKIPPED: $*"; }
 
 no_namespaces() { skip "network namespaces are not allowed here"; }
 
-# in_network_namespace "$@": starts the script again in a network namespace of its own.
-in_network_namespace() {
-    [ "${INSIDE:-}" != yes ] || return 0
-    unshare -n true 2>/dev/null || no_namespaces
-    INSIDE=yes exec unshare -n "$0" "$@"
-}
-
 # skips_of_chaos FILE: repeats each skip in the output of catena-chaos as one of this test.
 skips_of_chaos() {
     sed -nE 's/^(.* )?Skipped( in some round)?: (.*)\.$/\3/p' "$1" | sed 's/); /)\n/g' | sort -u | sed 's/^/SKIPPED: /'

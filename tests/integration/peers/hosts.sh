@@ -2,34 +2,25 @@
 # Hosts for `catena server`. Each has its own network and process namespaces and disks in memory, and all are on one
 # bridge without a route to anywhere else. Names resolve only through the test's own /etc/hosts.
 # Sourced with $1 = directory of the binaries.
-# shellcheck source=tests/integration/lib/skip.sh
-. "$(dirname "${BASH_SOURCE[0]}")/../lib/skip.sh"
-if [ "${INSIDE:-}" != yes ]; then
-    unshare -nmpf --mount-proc true 2>/dev/null || no_namespaces
-    INSIDE=yes exec unshare -nm "$0" "$@"
-fi
+# shellcheck source=tests/lib/namespaces.sh
+. "$(dirname "${BASH_SOURCE[0]}")/../../lib/namespaces.sh"
+in_namespaces -nm "$@"
+unshare -pf --mount-proc true 2>/dev/null || no_namespaces
 # shellcheck source=tests/integration/lib/daemons.sh
 . "$(dirname "${BASH_SOURCE[0]}")/../lib/daemons.sh"
 
 subnet=10.79.0
-declare -A network_of
 declare -A absent_disk_of # a directory that the host lists although it does not exist
 export CATENA_PEERS=a,b,c CATENA_CLUSTER_SECRET=the-secret-of-this-test CATENA_CHAINS=12
 export CATENA_ROOT_KEY=admin CATENA_ROOT_SECRET=a-long-root-secret CATENA_BUCKETS=data
 export CATENA_MASTER_OPTIONS=settle=1s
 export HOME=$work # a single host keeps the markers of its mounts there
 
-ip link set lo up
-ip link add switch type bridge || no_namespaces
-ip addr add "$subnet.254/24" dev switch
-ip link set switch up
+add_switch "$subnet.254"
 echo "127.0.0.1 localhost" >"$work/names"
 echo "hosts: files" >"$work/nsswitch.conf"
 mount --bind "$work/names" /etc/hosts || no_namespaces
 mount --bind "$work/nsswitch.conf" /etc/nsswitch.conf || no_namespaces
-
-on() { nsenter -t "${network_of[$1]}" -n "${@:2}"; }
-has_own_network() { [ "$(readlink "/proc/$1/ns/net")" != "$(readlink /proc/self/ns/net)" ]; }
 
 # set_address HOST NUMBER: also makes its name resolve.
 set_address() {
@@ -43,13 +34,7 @@ set_address() {
 # add_host HOST NUMBER DISK_SIZE...
 add_host() {
     local host=$1 disk=0 size
-    unshare -n sleep 3600 &
-    network_of[$host]=$!
-    until_true 10 "$host has a network" has_own_network "$!"
-    ip link add "port-$host" type veth peer name cable netns "${network_of[$host]}" || no_namespaces
-    ip link set "port-$host" master switch up
-    on "$host" ip link set lo up
-    on "$host" ip link set cable up
+    new_host "$host"
     set_address "$host" "$2"
     for size in "${@:3}"; do
         disk=$((disk + 1))
@@ -69,7 +54,7 @@ add_ipv6() {
 boot() {
     local host
     for host in "$@"; do
-        ip link set "port-$host" up
+        set_link "$host" up
         nsenter -t "${network_of[$host]}" -n unshare -pf --kill-child --mount-proc \
             "$catena" server "$work/$host"/* ${absent_disk_of[$host]:+"${absent_disk_of[$host]}"} \
             >>"$work/$host.log" 2>&1 </dev/null &
@@ -88,7 +73,7 @@ signal_host() {
 power_off() {
     local host
     for host in "$@"; do
-        ip link set "port-$host" down
+        set_link "$host" down
         signal_host KILL "$host"
     done
 }

@@ -12,19 +12,18 @@ bare=${2:-}
 packages=${3:-}
 set -- "$source"
 . "$(dirname "$0")/../lib/daemons.sh"
+. "$repository/tests/lib/namespaces.sh"
 [ "$(id -u)" = 0 ] || skip "making hosts needs root"
 for command in ip debootstrap cpack dpkg-shlibdeps; do
     command -v $command >/dev/null || skip "$command is not installed"
 done
 root=$work/root
-lan=catena-$$
 declare -A unit_of
 
 ends() { # every host with what runs there, then what every test leaves
     local name
     for name in "${!unit_of[@]}"; do kill -KILL -- "-${unit_of[$name]}" 2>/dev/null; done
     wait 2>/dev/null
-    for name in "$lan" "$lan-1" "$lan-2" "$lan-3"; do ip netns delete "$name" 2>/dev/null; done
     finish
 }
 trap ends EXIT
@@ -54,16 +53,10 @@ inside getent passwd catena >/dev/null || die "no user catena"
 ! inside find /etc/catena /var/lib/catena -mindepth 1 | grep . || complain "something was configured by itself"
 
 say "three hosts"
-ip netns add "$lan"
-ip -n "$lan" link add lan type bridge
-ip -n "$lan" link set lan up
+new_network switch
+add_switch
 for host in 1 2 3; do
-    ip netns add "$lan-$host"
-    ip -n "$lan" link add "port$host" type veth peer name eth0 netns "$lan-$host"
-    ip -n "$lan" link set "port$host" master lan up
-    ip -n "$lan-$host" address add "10.0.0.$host/24" dev eth0
-    ip -n "$lan-$host" link set eth0 up
-    ip -n "$lan-$host" link set lo up
+    new_host $host 10.0.0.$host
     mkdir -p "$work/host-$host/etc" "$work/host-$host/lib"
     chown --reference="$root/etc/catena" "$work/host-$host/etc"
     chmod --reference="$root/etc/catena" "$work/host-$host/etc"
@@ -71,11 +64,11 @@ for host in 1 2 3; do
     chmod --reference="$root/var/lib/catena" "$work/host-$host/lib"
 done
 
-# on HOST COMMAND...: there, with the host's own /etc/catena and /var/lib/catena. $rights: options of setpriv.
+# on HOST COMMAND...: from here on also in the root, with the host's own /etc/catena and /var/lib/catena. $rights: options of setpriv.
 on() {
     local host=$1
     shift
-    ip netns exec "$lan-$host" unshare --mount --propagation private bash -c '
+    nsenter -t "${network_of[$host]}" -n unshare --mount --propagation private bash -c '
         host=$1 root=$2 rights=$3
         shift 3
         mount --bind "$host/etc" "$root/etc/catena" && mount --bind "$host/lib" "$root/var/lib/catena" &&
@@ -174,7 +167,7 @@ say "S3"
 on 3 catena admin key create TESTKEY --grant '*:owner' --json >"$work/key.json" || complain "no access key"
 serve 1 gateway
 s3() {
-    ip netns exec "$lan-2" curl -sS --fail --noproxy '*' --aws-sigv4 aws:amz:us-east-1:s3 \
+    nsenter -t "${network_of[2]}" -n curl -sS --fail --noproxy '*' --aws-sigv4 aws:amz:us-east-1:s3 \
         -H 'x-amz-content-sha256: UNSIGNED-PAYLOAD' \
         --user "TESTKEY:$(jq -r .secret "$work/key.json")" "$@"
 }

@@ -2,16 +2,10 @@
 # A small range of a large object costs little on disk and network (R67). The checks are in ranged_reads.py.
 # Usage: ranged_reads.sh BIN
 set -uo pipefail
-# shellcheck source=tests/integration/lib/skip.sh
-. "$(dirname "$0")/../lib/skip.sh"
+# shellcheck source=tests/lib/namespaces.sh
+. "$(dirname "$0")/../../lib/namespaces.sh"
 # In a network namespace, the counters of the loopback device are the test's own.
-if [ "${2:-}" != isolated ]; then
-    isolate=(unshare --net)
-    [ "$(id -u)" -eq 0 ] || isolate+=(--map-root-user)
-    "${isolate[@]}" ip link set lo up || skip "network namespaces cannot be used here"
-    exec "${isolate[@]}" "$0" "$1" isolated
-fi
-ip link set lo up
+in_namespaces "-n -rn" "$@"
 # shellcheck source=tests/integration/lib/daemons.sh
 . "$(dirname "$0")/../lib/daemons.sh"
 

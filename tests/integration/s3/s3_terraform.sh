@@ -4,16 +4,12 @@
 # PREFIX/plugins beside PREFIX/bin, where conda-forge's packages opentofu and terraform-provider-aws put them.
 # It runs in a network namespace of its own, so nothing can reach AWS. Usage: s3_terraform.sh BIN
 # shellcheck disable=SC2154 # lib/gateways.sh sets the variables
-. "$(dirname "$0")/../lib/skip.sh"
+. "$(dirname "$0")/../../lib/namespaces.sh"
 program=$(command -v tofu || command -v terraform) || skip "neither tofu nor terraform is installed"
 mirror=${CATENA_TF_MIRROR:-$(dirname "$program")/../plugins}
 [ -d "$mirror/registry.terraform.io/hashicorp/aws" ] || skip "$mirror has no AWS provider: set CATENA_TF_MIRROR"
 mirror=$(cd "$mirror" && pwd)
-if [ "${2:-}" != inside ]; then
-    unshare -rn ip link set lo up || no_namespaces
-    exec unshare -rn "$0" "$1" inside
-fi
-ip link set lo up
+in_namespaces -rn "$@"
 # shellcheck source=/dev/null
 . "$(dirname "$0")/../lib/gateways.sh"
 

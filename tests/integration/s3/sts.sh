@@ -2,12 +2,8 @@
 # Temporary credentials, issued by one gateway and used at another. `slow` runs what has to wait for a provider or for
 # the AWS command line instead, in a network namespace, because the command line chooses its own STS endpoint.
 # Usage: sts.sh BIN [slow]
-. "$(dirname "$0")/../lib/skip.sh"
-if [ "${*:2}" = slow ]; then
-    unshare -rn ip link set lo up || no_namespaces
-    exec unshare -rn "$0" "$@" inside
-fi
-[ "${3:-}" != inside ] || ip link set lo up
+. "$(dirname "$0")/../../lib/namespaces.sh"
+[ "${2:-}" != slow ] || in_namespaces -rn "$@"
 # shellcheck source=tests/integration/lib/gateways.sh
 . "$(dirname "$0")/../lib/gateways.sh"
 unset "${!AWS_@}"

@@ -3,18 +3,14 @@
 # The section [iceberg] of tools/packages is installed into DIRECTORY. The test itself runs in a network namespace, so
 # that no library can reach AWS.
 # Usage: sts_iceberg.sh BIN DIRECTORY
-. "$(dirname "$0")/../lib/skip.sh"
-if [ "${3:-}" != inside ]; then
-    wanted=$("$(dirname "$0")/../../../tools/install-packages" --list iceberg)
-    if [ "$(cat "$2/list" 2>/dev/null)" != "$wanted" ]; then
-        xargs /usr/bin/python3 -m pip install --quiet --disable-pip-version-check --root-user-action=ignore --no-compile \
-            --no-warn-conflicts --upgrade --target "$2" <<<"$wanted" || skip "pip could not install pyiceberg"
-        echo "$wanted" >"$2/list"
-    fi
-    unshare -rn ip link set lo up || no_namespaces
-    exec unshare -rn "$0" "$1" "$2" inside
+. "$(dirname "$0")/../../lib/namespaces.sh"
+wanted=$("$(dirname "$0")/../../../tools/install-packages" --list iceberg)
+if [ "$(cat "$2/list" 2>/dev/null)" != "$wanted" ]; then
+    xargs /usr/bin/python3 -m pip install --quiet --disable-pip-version-check --root-user-action=ignore --no-compile \
+        --no-warn-conflicts --upgrade --target "$2" <<<"$wanted" || skip "pip could not install pyiceberg"
+    echo "$wanted" >"$2/list"
 fi
-ip link set lo up
+in_namespaces -rn "$@"
 # shellcheck source=tests/integration/lib/gateways.sh
 . "$(dirname "$0")/../lib/gateways.sh"
 

@@ -2,11 +2,10 @@
 # Who reaches a node of its own host through a Unix-domain socket, without encryption, and who by TCP with TLS (D218).
 # Usage: tls_local.sh BIN [COMMIT]     COMMIT: of a release without such sockets, which is then a peer too
 set -uo pipefail
-# shellcheck source=tests/integration/lib/skip.sh
-. "$(dirname "$0")/../lib/skip.sh"
+# shellcheck source=tests/lib/namespaces.sh
+. "$(dirname "$0")/../../lib/namespaces.sh"
 [ $# -lt 2 ] || old=$("$(dirname "$0")/../../lib/released" "$2") || exit
-in_network_namespace "$@"
-ip link set lo up || exit 1
+in_namespaces -n "$@"
 # shellcheck source=tests/integration/lib/daemons.sh
 . "$(dirname "$0")/../lib/daemons.sh"
 cd "$work" || exit 1

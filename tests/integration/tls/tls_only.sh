@@ -3,9 +3,8 @@
 # Runs in a network of its own, where listening beyond loopback reaches nobody.
 # Usage: tls_only.sh BIN
 set -uo pipefail
-. "$(dirname "$0")/../lib/skip.sh"
-in_network_namespace "$@"
-ip link set lo up || exit 1
+. "$(dirname "$0")/../../lib/namespaces.sh"
+in_namespaces -n "$@"
 . "$(dirname "$0")/../lib/daemons.sh"
 cd "$work" || exit 1
 unset CATENA_CERTIFICATE
