@@ -162,6 +162,7 @@ holds '.files == 2 and .unchanged == 1' sync catena:box/parts catena:other/parts
 say "metadata that describes the bytes goes with them"
 has_attributes=true
 python3 -c 'import os; os.setxattr("six", "user.test", b"")' 2>/dev/null || has_attributes=false
+$has_attributes || skip_part "TMPDIR has no extended attributes"
 for way in --sidecar --recursive; do
     [ $way = --sidecar ] || $has_attributes || continue
     for name in same edited large; do
@@ -312,6 +313,8 @@ if [ "$(id -u)" = 0 ]; then
         ok cp -p tree/plain catena:box/owned
         refused 1 'owner or times of owned.*content is complete' "${powerless[@]}" "$catena" cp -p catena:box/owned owned
         is '750 0 plain' echo "$(stat -c '%a %u' owned) $(<owned)"
+    else
+        skip_part "dropping a capability needs root"
     fi
 else
     skip_part "changing the owner of a file needs root"

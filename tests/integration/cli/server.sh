@@ -737,6 +737,7 @@ case_addresses() {
     local host hosts=(127.0.0.1 '[::1]') allow='"Effect": "Allow", "Principal": "*", "Action": "s3:ListBucket"'
     printf '\xef\xbb\xbfa-long-secret\r\n' >secret && chmod 600 secret
     if [ -e /proc/sys/net/ipv6 ]; then echo 1 >/proc/sys/net/ipv6/bindv6only; else hosts=(127.0.0.1); fi
+    [ "${#hosts[@]}" = 2 ] || skip_part "IPv6 is not available here"
     serve d --root-secret-file secret --metrics-listen :8340 --gateway-option audit-log=audit
     is 204 "$(s3 admin:a-long-secret 'data?policy=' -X PUT -d "{\"Statement\": [{$allow, \"Resource\": \"arn:aws:s3:::data\",
         \"Condition\": {\"IpAddress\": {\"aws:SourceIp\": [\"127.0.0.1\", \"::1\"]}}}]}")"

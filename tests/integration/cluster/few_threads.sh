@@ -38,8 +38,6 @@ sweep node event=ready "$bin/catena-node" --id 1 --dir "$work/node" --cluster "$
 healthy
 "$catena" mb photos >/dev/null || die "mb"
 sweep catena photos "$catena" ls
-if [ -x "$bin/catena-gateway" ]; then
-    sweep gateway event=ready "$bin/catena-gateway" --listen 127.0.0.1:0 --admin-listen 127.0.0.1:0 --workers 2
-fi
+sweep gateway event=ready "$bin/catena-gateway" --listen 127.0.0.1:0 --admin-listen 127.0.0.1:0 --workers 2
 echo kept | "$catena" put photos/one - >/dev/null && [ "$("$catena" get photos/one -)" = kept ] ||
     complain "master and node do not work with the threads that they asked for"

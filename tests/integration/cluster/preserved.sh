@@ -11,7 +11,8 @@ set -uo pipefail
 
 values=$work/values
 mkdir "$values"
-mount -t tmpfs -o size=256m catena-test "$values" 2>/dev/null && mounts+=("$values") # another disk, if we may
+mount -t tmpfs -o size=256m catena-test "$values" 2>/dev/null && mounts+=("$values")
+[ "${#mounts[@]}" = 1 ] || skip_part "values on another file system: mounting a tmpfs needs root"
 start_first() { start_node 1 --values-dir "$values" --admin-listen 127.0.0.1:0; }
 pins_large() { page node-1 /metrics | awk '$1 == "catena_node_preserved_bytes" && $2 > 2500000 { ok = 1 } END { exit !ok }'; }
 salvages() { # NAME DIR...: the lost writes come out, whatever salvage says of the rest

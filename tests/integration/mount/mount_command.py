@@ -26,8 +26,9 @@ class Command(unittest.TestCase):
         place, _ = self.mount(*flags.split(), "--no-guess-content-type", f"s3://{bucket}/d")
         seen = (place / "f").stat()
         self.assertEqual(seen.st_mode, 0o100600)
-        if has_all_users:
-            self.assertEqual((seen.st_uid, seen.st_gid), (12, 34))
+        if not has_all_users:
+            self.skipTest("there is only one user here")
+        self.assertEqual((seen.st_uid, seen.st_gid), (12, 34))
 
     def test_second_mount_of_the_same_files_warns_of_mv(self):
         bucket = new_bucket()

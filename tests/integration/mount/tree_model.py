@@ -339,6 +339,8 @@ class Tree:
 
 def main(first_seed, seeds, rounds):
     os.umask(0o022)
+    if not has_all_users:
+        print("SKIPPED: there is only one user here")
     for seed in range(first_seed, first_seed + seeds):
         tree = Tree(seed)
         try:

@@ -46,7 +46,7 @@ tail_sends sent || complain "--direct-reads=false is not obeyed"
 if can_read_without_waiting 2>/dev/null; then
     until_true 10 "the gateway reads directly" reads_directly
 else
-    say "this file system has no RWF_NOWAIT: only asking again is tested"
+    skip_part "TMPDIR does not support direct reads"
 fi
 
 for segment in "${segments[@]}"; do dd if="$segment" iflag=nocache count=0 status=none; done

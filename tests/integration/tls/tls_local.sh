@@ -49,9 +49,13 @@ if unshare --mount --pid --fork true 2>/dev/null; then
     # shellcheck disable=SC2016 # for the inner shell
     goes_by unix "a container without the node's files" unshare --mount sh -c 'mount -t tmpfs none node-1 && exec "$@"' -
     goes_by tcp "a container with its own processes" unshare --pid --fork --mount-proc
+else
+    skip_part "clients in containers: mount and process namespaces are not allowed here"
 fi
 if setpriv --reuid 65534 true 2>/dev/null; then
     goes_by tcp "another user" setpriv --reuid 65534 --inh-caps +dac_override --ambient-caps +dac_override
+else
+    skip_part "a client of another user: there is only one user here"
 fi
 
 restart --listen "0.0.0.0:$port"

@@ -101,7 +101,7 @@ START_TEST(a_suspension_in_the_real_kernel_counts)
     uint64_t before_us = clock_boot_us();
     ck_assert_uint_ge(before_us, raw_us);
     if (!skip_a_year()) {
-        (void)puts("no time namespace is available: a real suspension is not tested");
+        (void)puts("SKIPPED: time namespaces are not allowed here");
         return;
     }
     uint64_t passed_us = clock_boot_us() - before_us;

@@ -32,6 +32,7 @@ run_cells() {
     sed -nE 's/.* ([0-9]+) ms$/\1/p' "$logs/results" | sort -n | awk '{ ms[NR] = $1 }
         END { if (NR) print "first put after", ms[int((NR + 1) / 2)], "ms (median),", ms[NR], "ms (slowest)" }'
     ! grep -q ' skipped$' "$logs/results" || status=77
+    grep -sh '^SKIPPED: ' "$logs"/*.log | sort -u
     ! grep -q ' FAILED$' "$logs/results" || status=1
     if [ "$status" = 1 ]; then echo "the logs of the failed cells are in $logs"; else rm -r "$logs"; fi
     exit "$status"
