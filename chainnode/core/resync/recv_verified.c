@@ -118,8 +118,12 @@ static void judge(struct cn_core *core, struct cn_chain *chain, const struct cn_
 static void judge_stale_replica(const struct cn_core *core, struct cn_chain *chain,
                                 const struct cn_verified *verified)
 {
-    if (!cn_catch_up_is_on(core) || !verified->has_chain || verified->is_syncing)
+    if (!cn_catch_up_is_on(core) || !verified->has_chain)
         return;
+    if (verified->is_syncing) { /* it lacks records anyway */
+        chain->proof.suspects_values |= verified->lost_values > verified->placeholders;
+        return;
+    }
     bool has_chunks = verified->chunks_missing == 0 && !cn_has_unexpected_owners(chain, verified);
     if (has_chunks && cn_verified_has_records(verified))
         return;

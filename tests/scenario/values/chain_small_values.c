@@ -436,6 +436,31 @@ START_TEST(a_corrupt_value_costs_a_returning_replica_no_full_resync)
 }
 END_TEST
 
+static bool loses_last_range(struct world *of, const struct world_message *message, void *context)
+{
+    (void)of;
+    (void)context;
+    return message->message.type != WIRE_SYNC_ITEMS || !message->message.u.sync_items.last;
+}
+
+/* The next resync may keep the value unread (R45). */
+START_TEST(a_half_copied_replica_with_a_corrupt_value_reads_its_values_once_it_serves)
+{
+    reconfigure("1");
+    world->filter = loses_last_range;
+    world_row_push(world, 0, "1", 3);
+    world_advance(world, 300000);
+    reconfigure("1");
+    lose_value(3, "a");
+    world_scrub(world, 3, 0);
+    world_advance(world, 300000);
+    world->filter = NULL;
+    resync(3, "13");
+    ck_assert_int_eq(world->nodes[3].verify_depth, CN_DEPTH_OBJECTS);
+    ck_assert(!was_alarm("ROTTEN") && world_same_rows(world, 0, 1, 3));
+}
+END_TEST
+
 START_TEST(too_many_corrupt_values_call_for_a_resync)
 {
     char key[16];
@@ -487,6 +512,7 @@ int main(void)
         a_resync_goes_on_when_its_source_has_repaired_a_value,
         a_resync_goes_on_when_its_source_has_asked_for_a_value_in_vain,
         a_corrupt_value_costs_a_returning_replica_no_full_resync,
+        a_half_copied_replica_with_a_corrupt_value_reads_its_values_once_it_serves,
         too_many_corrupt_values_call_for_a_resync,
         a_remembered_failure_loses_no_value,
     };
