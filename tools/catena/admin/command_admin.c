@@ -398,7 +398,8 @@ static void run_set(struct cli *cli)
                   cli->operands[2],
                   is_floor || strcmp(cli->operands[1], "replicas") == 0
                       ? "a number of replicas, such as 2"
-                      : "on, off or a number without a unit (times are in seconds)");
+                      : "on, off or a number without a unit (times are in seconds), or check the "
+                        "setting's name in catena admin set --help");
     if (is_floor && strcmp(cli->operands[2], "on") == 0)
         cli_warn(cli,
                  "write-floor is a number of replicas, and \"on\" means 1: a write may then be "
