@@ -1,6 +1,5 @@
 /* catena-node: a storage node. See chainnode/io/README.md. */
 #include <errno.h>
-#include <fcntl.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -49,12 +48,9 @@ static int wait_for_space(void)
 }
 
 /* The same program with the same arguments: threads of this one are gone, and so is what it had
- * open. Who waits for --ready-fd has had its line. */
-static int begin_again(char **argv, uint32_t ready_fd)
+ * open. --ready-fd stays, because this start may have ended before it was ready. */
+static int begin_again(char **argv)
 {
-    int nowhere = ready_fd == 0 ? -1 : open("/dev/null", O_WRONLY | O_CLOEXEC);
-    if (nowhere >= 0 && nowhere != (int)ready_fd)
-        (void)dup2(nowhere, (int)ready_fd);
     (void)setenv(BEGUN_AGAIN, "1", 1);
     (void)execv("/proc/self/exe", argv);
     log_error("not_begun_again", "error=\"%s\"", strerror(errno));
@@ -91,7 +87,7 @@ int main(int argc, char **argv)
         else if (status == SUPERVISOR_AGAIN && getenv(BEGUN_AGAIN) != NULL)
             status = pause_for(RESTART_PAUSE_SECONDS); /* the cause may come back at once */
         if (status == SUPERVISOR_AGAIN)
-            status = begin_again(argv, settings.own.ready_fd);
+            status = begin_again(argv);
     } else {
         (void)fprintf(outcome == ARGS_HELP ? stdout : stderr, "%s\n", text_cstr(&text));
         status = outcome == ARGS_HELP ? 0 : ARGS_EXIT_USAGE;

@@ -44,12 +44,23 @@ void ready_clear(const char *directory)
     (void)unlink(text_format(path, sizeof path, "%s/ready", directory));
 }
 
+void ready_let_go(uint32_t ready_fd)
+{
+    if (ready_fd == 0)
+        return;
+    int nowhere = open("/dev/null", O_WRONLY);
+    if (nowhere < 0 || dup2(nowhere, (int)ready_fd) < 0)
+        (void)close((int)ready_fd);
+    if (nowhere >= 0 && nowhere != (int)ready_fd)
+        (void)close(nowhere);
+}
+
 enum err ready_announce(const char *directory, uint32_t ready_fd, const char *line)
 {
     enum err err = ERR_OK;
     if (ready_fd != 0) {
         err = write_line((int)ready_fd, line);
-        (void)close((int)ready_fd);
+        ready_let_go(ready_fd);
     }
     enum err file_err = write_file(directory, line);
     return err == ERR_OK ? file_err : err;

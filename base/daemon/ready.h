@@ -17,5 +17,8 @@
 void ready_clear(const char *directory);
 /* ready_fd: 0 = none. ERR_IO when either place cannot be written. */
 enum err ready_announce(const char *directory, uint32_t ready_fd, const char *line);
+/* Closes this process's end of --ready-fd. The number then leads to /dev/null, so that a daemon
+ * that restarts itself never writes its line into another file. */
+void ready_let_go(uint32_t ready_fd);
 
 #endif

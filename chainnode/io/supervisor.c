@@ -5,11 +5,13 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include "base/daemon/log.h"
+#include "base/daemon/ready.h"
 #include "chainnode/io/obituary.h"
 
 enum { OBITUARY_TIMEOUT_US = 3000000, SIGNAL_STATUS_BASE = 128 };
@@ -33,18 +35,29 @@ static _Noreturn void worker_enter(const struct node_settings *settings, supervi
     exit(worker(settings, report_fd, (uint32_t)supervisor));
 }
 
+/* A worker reports just before it says that it is ready. Until then the supervisor keeps --ready-fd
+ * open, for the worker of its next start. */
+static void follow_readiness(const struct node_settings *settings, int report_fd)
+{
+    int bytes = 0;
+    if (ioctl(report_fd, FIONREAD, &bytes) != 0 || bytes > 0)
+        ready_let_go(settings->own.ready_fd);
+}
+
 /* Until the worker is dead. Returns its wait status. SIGUSR1 stops it as failed. */
-static int wait_for_worker(const struct node_settings *settings, pid_t worker,
+static int wait_for_worker(const struct node_settings *settings, pid_t worker, int report_fd,
                            const sigset_t *watched, bool has_terminal, bool *has_failed)
 {
     for (;;) {
         int status;
         pid_t dead = waitpid(worker, &status, WNOHANG);
+        int number = errno;
+        follow_readiness(settings, report_fd);
         if (dead == worker)
             return status;
-        if (dead < 0 && errno == ECHILD)
+        if (dead < 0 && number == ECHILD)
             return WAIT_STATUS_UNKNOWN;
-        int number = sigwaitinfo(watched, NULL);
+        number = sigwaitinfo(watched, NULL);
         if (number == SIGHUP && !has_terminal) {
             (void)kill(worker, SIGHUP); /* it reads the options again */
             (void)log_reopen();
@@ -76,7 +89,8 @@ static int supervise(const struct node_settings *settings, pid_t worker, int rep
                      const sigset_t *watched, bool has_terminal)
 {
     bool has_failed = false;
-    int wait_status = wait_for_worker(settings, worker, watched, has_terminal, &has_failed);
+    int wait_status =
+        wait_for_worker(settings, worker, report_fd, watched, has_terminal, &has_failed);
     log_death(worker, wait_status);
     struct worker_report report;
     /* The pipe does not block; no report: the worker died before a master had taken it. */
@@ -111,6 +125,10 @@ int supervisor_run(const struct node_settings *settings, supervisor_worker *work
         return 1;
     }
     pid_t supervisor = getpid();
+    /* The report wakes the supervisor as the worker's death does. */
+    (void)fcntl(report[0], F_SETOWN, supervisor);
+    (void)fcntl(report[0], F_SETSIG, SIGCHLD);
+    (void)fcntl(report[0], F_SETFL, O_NONBLOCK | O_ASYNC);
     pid_t child = fork();
     if (child < 0) {
         log_error("supervisor_fork", "error=\"%s\"", strerror(errno));
@@ -121,8 +139,6 @@ int supervisor_run(const struct node_settings *settings, supervisor_worker *work
         worker_enter(settings, worker, report[1], supervisor, &former);
     }
     (void)close(report[1]);
-    if (settings->own.ready_fd != 0)
-        (void)close((int)settings->own.ready_fd);
     /* As in the worker (daemon_stop_reload): a terminal that is gone ends both. */
     int status = supervise(settings, child, report[0], &watched, isatty(STDERR_FILENO) == 1);
     (void)close(report[0]);

@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "base/daemon/log.h"
+#include "base/daemon/ready.h"
 #include "base/system/clock.h"
 #include "chainnode/io/obituary.h"
 #include "chainnode/io/supervisor.h"
@@ -29,6 +30,8 @@ static bool answers = true;
 static bool is_sigchld_ignored; /* in the process that becomes the supervisor */
 static bool is_stealing;        /* likewise: somebody else there waits for its children */
 static bool is_worker_stolen;
+static int ready_pipe[2];              /* of --ready-fd, if a test has made it */
+static supervisor_worker *next_worker; /* of the start that follows SUPERVISOR_AGAIN */
 
 static void report(int report_fd, uint32_t supervisor_pid)
 {
@@ -108,7 +111,9 @@ static void supervisor_process(supervisor_worker *worker)
     if (length <= 0)
         _exit(95);
     settings.master_count = 1;
-    _exit(supervisor_run(&settings, worker));
+    settings.own.ready_fd = (uint32_t)ready_pipe[1];
+    int status = supervisor_run(&settings, worker);
+    _exit(status == SUPERVISOR_AGAIN ? supervisor_run(&settings, next_worker) : status);
 }
 
 static void start(supervisor_worker *worker)
@@ -293,6 +298,37 @@ START_TEST(a_worker_does_not_outlive_its_supervisor)
 }
 END_TEST
 
+static int worker_restarts_early(const struct node_settings *settings, int report_fd,
+                                 uint32_t parent)
+{
+    (void)worker_never_starts(settings, report_fd, parent);
+    return SUPERVISOR_AGAIN;
+}
+
+static int worker_gets_ready(const struct node_settings *settings, int report_fd, uint32_t parent)
+{
+    (void)ready_announce("/nonexistent", settings->own.ready_fd, "ready");
+    return worker_waits(settings, report_fd, parent);
+}
+
+/* The launcher reads to the end of the file, which has to come while the worker runs. */
+START_TEST(a_start_that_follows_an_early_restart_says_that_it_is_ready)
+{
+    char line[16] = "";
+    ck_assert_int_eq(pipe(ready_pipe), 0);
+    next_worker = worker_gets_ready;
+    start(worker_restarts_early);
+    (void)close(ready_pipe[1]);
+    ck_assert_int_eq(read(ready_pipe[0], line, sizeof line - 1), 6);
+    ck_assert_int_eq(read(ready_pipe[0], line, sizeof line - 1), 0);
+    wait_alive();
+    ck_assert_int_eq(kill(supervisor, SIGTERM), 0);
+    ck_assert_int_eq(serve_until_dead(), 0);
+    assert_obituary();
+    finish();
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("supervisor");
@@ -306,6 +342,7 @@ int main(void)
     tcase_add_test(tcase, a_worker_that_somebody_else_reaped_is_dead);
     tcase_add_test(tcase, a_stop_is_passed_to_the_worker);
     tcase_add_test(tcase, a_worker_does_not_outlive_its_supervisor);
+    tcase_add_test(tcase, a_start_that_follows_an_early_restart_says_that_it_is_ready);
     suite_add_tcase(suite, tcase);
     SRunner *runner = srunner_create(suite);
     srunner_run_all(runner, CK_NORMAL);
