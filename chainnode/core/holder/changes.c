@@ -109,6 +109,34 @@ bool cn_slot_has_record(const struct cn_core *core, unsigned family,
     return is_present;
 }
 
+static bool has_put(const struct list_node *changes, const struct cn_slot *slot,
+                    const struct wire_stripe *stripe)
+{
+    LIST_FOREACH (link, changes) {
+        const struct cn_slot_change *change = CONTAINER_OF(link, struct cn_slot_change, link);
+        if (change->kind == CN_SLOT_PUT && change->slot == slot &&
+            wire_stripe_equal(&change->stub.stripe, stripe))
+            return true;
+    }
+    return false;
+}
+
+bool cn_slot_has_fragment(struct cn_core *core, const struct cn_slot *slot,
+                          const struct wire_stripe *stripe)
+{
+    const struct cn_holder *holder = cn_holder(core);
+    if (has_put(&holder->queued, slot, stripe) || has_put(&holder->writing, slot, stripe))
+        return true;
+    const struct cn_fragment_name name = {*stripe, slot->name.slot};
+    const struct cn_fragment_key key = cn_fragment_key(CN_FRAGMENTS, &name, CN_SCOPE_STRIPE);
+    struct buf *head;
+    struct kv_rest rest;
+    (void)kv_get_head(&core->kv, CN_FAMILY_CHUNKS, cn_fragment_key_slice(&key), &head, &rest);
+    bool is_present = head != NULL;
+    buf_unref(head);
+    return is_present;
+}
+
 static void count(struct cn_slot *slot, struct slice key, size_t bytes, int sign)
 {
     cn_slot_sum_add(&slot->sum, key, bytes, sign);

@@ -59,6 +59,9 @@ void cn_slot_changes_write(struct cn_core *core, struct cn_job_batch *out);
 struct cn_slot_change *cn_slot_change_done(const struct cn_core *core);
 void cn_slot_change_free(struct cn_holder *holder, struct cn_slot_change *change);
 
+/* Whether the fragment's record can be read, or is on its way to the disk. */
+bool cn_slot_has_fragment(struct cn_core *core, const struct cn_slot *slot,
+                          const struct wire_stripe *stripe);
 /* A record that cannot be read counts as present. */
 bool cn_slot_has_record(const struct cn_core *core, unsigned family,
                         const struct cn_fragment_key *key);

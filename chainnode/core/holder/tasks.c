@@ -354,6 +354,16 @@ static void start(struct cn_core *core, struct cn_task wanted)
     run(core, task_new(holder, wanted));
 }
 
+/* An audit that follows another one also lists the stripes that were in flight. */
+static void start_missing(struct cn_core *core, struct cn_slot *slot)
+{
+    const struct wire_stripe stripe = cn_audit_take_missing(slot);
+    if (cn_slot_has_fragment(core, slot, &stripe))
+        cn_holder_wake(core, core->now_us);
+    else
+        start(core, (struct cn_task){.slot = slot, .stripe = stripe, .is_rebuild = true});
+}
+
 /* Marks are read only while no batch is in flight, so that they agree with their count. */
 static bool are_due(struct cn_core *core, const struct cn_marks *marks)
 {
@@ -472,9 +482,7 @@ void cn_tasks_start(struct cn_core *core)
     const struct cn_holder *holder = cn_holder(core);
     for (struct cn_slot *slot; may_rebuild(core) && (slot = most_urgent(core)) != NULL;) {
         if (cn_audit_has_missing(slot))
-            start(core, (struct cn_task){.slot = slot,
-                                         .stripe = cn_audit_take_missing(slot),
-                                         .is_rebuild = true});
+            start_missing(core, slot);
         else
             start_marked(core, slot, &slot->wanted);
     }

@@ -263,6 +263,24 @@ START_TEST(a_rebuild_obeys_the_repair_rate_and_resumes_after_a_power_loss)
 }
 END_TEST
 
+/* The scrub starts another comparison, which finds the stripes in flight missing. */
+START_TEST(a_scrub_during_a_rebuild_costs_no_fragment_twice)
+{
+    enum { STRIPES = 4 };
+    group_begin(STRIPES);
+    group.world->nodes[GROUP_SPARE].are_works_held = true;
+    replace_first_holder();
+    world_advance(group.world, 100000);
+    world_event(group.world, GROUP_SPARE, &(struct cn_event){.kind = CN_EVENT_FRAGMENTS_SCRUBBED});
+    world_advance(group.world, 100000);
+    group.world->nodes[GROUP_SPARE].are_works_held = false;
+    group_wait(2);
+    ck_assert_uint_eq(group_counts(GROUP_SPARE).rebuilt, STRIPES);
+    expect_complete(STRIPES);
+    group_end();
+}
+END_TEST
+
 START_TEST(the_group_with_the_least_margin_is_rebuilt_first)
 {
     enum { STRIPES = 20 };
@@ -597,5 +615,6 @@ SUITE_MAIN("chain_fragment_rebuild",
            two_slots_are_rebuilt_together_over_a_bad_network,
            a_stripe_that_a_set_aside_copy_may_need_waits_for_the_former_holder,
            a_former_holder_that_was_silent_is_asked_in_the_next_round,
+           a_scrub_during_a_rebuild_costs_no_fragment_twice,
            fetches_on_a_full_link_are_not_repeated,
            a_holder_reads_a_fragment_once_for_all_copies_of_a_request)
