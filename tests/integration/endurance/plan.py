@@ -22,11 +22,12 @@ class Step:
 
 
 UPGRADE = Step(events.upgrade, None, 3, 3)
-SPLIT = Step(events.split, None, 0, 15)
+OUTAGE = Step(events.bad_sectors_in_outage, AGEING_HOST, 1, 6)
+SPLIT = Step(events.split, None, 0, 40)
 LONG = (Step(events.bad_sectors_in_rebuild, SLOW_HOST, 0, 22), Step(events.bad_sectors_in_rebuild, AGEING_HOST, 0, 22), Step(events.drain, SLOW_HOST, 0, 22))
-SHORT = (Step(events.bad_sectors_in_outage, AGEING_HOST, 1, 6), Step(events.full_links, None, 2, 1), Step(events.power_cut, SLOW_HOST, 2, 3),
+SHORT = (Step(events.full_links, None, 2, 1), Step(events.power_cut, SLOW_HOST, 2, 3),
          Step(events.reboot, AGEING_HOST, 2, 2), Step(events.bad_sectors, SLOW_HOST, 0, 6), Step(events.bad_sectors_in_outage, SLOW_HOST, 1, 6),
-         Step(events.power_cut, AGEING_HOST, 2, 2), Step(events.reboot, SLOW_HOST, 2, 3), Step(events.bad_sectors, AGEING_HOST, 0, 6))
+         Step(events.power_cut, AGEING_HOST, 2, 2), Step(events.reboot, SLOW_HOST, 2, 3), Step(events.bad_sectors, AGEING_HOST, 0, 6), OUTAGE)
 
 
 class Plan:
@@ -34,7 +35,7 @@ class Plan:
 
     def __init__(self, options):
         self.options = options
-        self.first, self.long, self.short = [SPLIT], list(LONG), list(SHORT)
+        self.first, self.long, self.short = [OUTAGE, SPLIT], list(LONG), list(SHORT)
 
     def next_step(self, seconds_left, is_full):
         for steps in self.first, self.long if is_full else [], self.short:
