@@ -2,8 +2,10 @@
  * gives this definition to RocksDB too, whose C API has no hook for its reads. Only the program
  * links this file, so that tests can define their own. */
 #include <dlfcn.h>
+#include <fcntl.h>
 #include <pthread.h>
 #include <string.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
 #include "base/contract.h"
@@ -23,4 +25,12 @@ __attribute__((visibility("default"))) ssize_t pread(int fd, void *buf, size_t n
 {
     (void)pthread_once(&once, find_system_pread);
     return failed_reads_pread(system_pread, fd, buf, nbytes, offset);
+}
+
+/* RocksDB's scans call this. The kernel would try a known bad sector again. */
+__attribute__((visibility("default"))) ssize_t readahead(int fd, off_t offset, size_t count)
+{
+    if (failed_reads_cover(fd, (uint64_t)offset, count))
+        return 0;
+    return syscall(SYS_readahead, fd, offset, count);
 }

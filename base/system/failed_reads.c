@@ -259,25 +259,30 @@ static ssize_t read_unless_known(const struct read *read, void *into)
     return got;
 }
 
-static bool overlaps_another(const struct read *read)
+static bool ends_before(const struct read *a, const struct read *b)
+{
+    return (a->offset + a->length + DISK_BLOCK_BYTES - 1) / DISK_BLOCK_BYTES <=
+           b->offset / DISK_BLOCK_BYTES;
+}
+
+static bool shares_a_block(const struct read *read)
 {
     LIST_FOREACH (link, &reads) {
         const struct read *other = CONTAINER_OF(link, struct read, link);
-        if (other->fd == read->fd && other->offset < read->offset + read->length &&
-            read->offset < other->offset + other->length)
+        if (other->fd == read->fd && !ends_before(read, other) && !ends_before(other, read))
             return true;
     }
     return false;
 }
 
-/* Reads of the same bytes take turns. The kernel would have each thread wait for the page too, but
+/* Reads of the same block take turns. The kernel would have each thread wait for the page too, but
  * after a failure it would let each of them try the disk again. */
 ssize_t failed_reads_pread(pread_fn *system_pread, int fd, void *into, size_t length, off_t offset)
 {
     struct read read = {
         .system_pread = system_pread, .fd = fd, .offset = (uint64_t)offset, .length = length};
     (void)pthread_mutex_lock(&mutex);
-    while (overlaps_another(&read))
+    while (shares_a_block(&read))
         (void)pthread_cond_wait(&read_has_ended, &mutex);
     list_append(&reads, &read.link);
     (void)pthread_mutex_unlock(&mutex);

@@ -175,7 +175,9 @@ END_TEST
 
 static void *read_bad_block(void *ret_is_read)
 {
-    *(bool *)ret_is_read = failed_reads_pread(disk, file, NULL, (size_t)4 * BLOCK, 8L * BLOCK) >= 0;
+    static atomic_long next;
+    off_t offset = ((off_t)BAD_BLOCK * BLOCK) + (100 * next++);
+    *(bool *)ret_is_read = failed_reads_pread(disk, file, NULL, 100, offset) >= 0;
     return NULL;
 }
 
