@@ -233,6 +233,19 @@ static void note_failure(const struct read *read, bool is_exact, uint64_t begun_
     errno = failure.number;
 }
 
+/* The kernel returns the bytes before a bad block without an error. */
+static void note_short_read(struct read rest, size_t got, uint64_t begun_us)
+{
+    struct stat status;
+    rest.offset += got;
+    rest.length -= got;
+    if (clock_monotonic_us() - begun_us < FAILED_READ_SLOW_US || fstat(rest.fd, &status) != 0 ||
+        rest.offset >= (uint64_t)status.st_size)
+        return;
+    errno = EIO;
+    note_failure(&rest, false, begun_us);
+}
+
 static ssize_t read_unless_known(const struct read *read, void *into)
 {
     bool is_file_bad = false;
@@ -256,6 +269,8 @@ static ssize_t read_unless_known(const struct read *read, void *into)
         note_success(&range, was_direct);
         (void)pthread_mutex_unlock(&mutex);
     }
+    if (got > 0 && (size_t)got < read->length)
+        note_short_read(*read, (size_t)got, begun_us);
     return got;
 }
 

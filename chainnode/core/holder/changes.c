@@ -131,8 +131,9 @@ bool cn_slot_has_fragment(struct cn_core *core, const struct cn_slot *slot,
     const struct cn_fragment_key key = cn_fragment_key(CN_FRAGMENTS, &name, CN_SCOPE_STRIPE);
     struct buf *head;
     struct kv_rest rest;
-    (void)kv_get_head(&core->kv, CN_FAMILY_CHUNKS, cn_fragment_key_slice(&key), &head, &rest);
-    bool is_present = head != NULL;
+    enum err err =
+        kv_get_head(&core->kv, CN_FAMILY_CHUNKS, cn_fragment_key_slice(&key), &head, &rest);
+    bool is_present = err == ERR_OK && head != NULL;
     buf_unref(head);
     return is_present;
 }

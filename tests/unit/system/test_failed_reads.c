@@ -173,6 +173,26 @@ START_TEST(without_direct_reads_the_request_is_remembered)
 }
 END_TEST
 
+/* As the kernel does with a request that begins before the bad block. */
+static ssize_t disk_with_short_reads(int fd, void *into, size_t length, off_t offset)
+{
+    ssize_t got = disk(fd, into, length, offset);
+    return got < 0 && fd == file && offset < bad_block * BLOCK ? (bad_block * BLOCK) - offset : got;
+}
+
+START_TEST(a_slow_read_that_ends_at_the_bad_block_counts_as_its_failure)
+{
+    begin();
+    ck_assert_int_eq(ftruncate(file, (off_t)BLOCKS_MAX * BLOCK), 0);
+    ck_assert_int_eq(
+        failed_reads_pread(disk_with_short_reads, file, NULL, (size_t)4 * BLOCK, 8L * BLOCK),
+        2L * BLOCK);
+    ck_assert(!reads(file, BAD_BLOCK, 2) && !reads(file, 8, 4));
+    ck_assert_uint_eq(failed, 2);
+    end();
+}
+END_TEST
+
 static void *read_bad_block(void *ret_is_read)
 {
     static atomic_long next;
@@ -326,6 +346,7 @@ SUITE_MAIN("failed_reads", a_read_that_covers_a_failed_one_does_not_reach_the_di
            a_range_that_reads_again_is_forgotten, a_range_that_is_written_again_is_forgotten,
            a_failure_of_the_device_leaves_the_cached_copy_readable,
            quick_failures_and_shortages_are_not_remembered,
+           a_slow_read_that_ends_at_the_bad_block_counts_as_its_failure,
            without_direct_reads_the_request_is_remembered,
            threads_that_read_one_sector_together_share_its_failure,
            a_new_file_does_not_inherit_the_failures_of_its_inode,
