@@ -7,6 +7,8 @@
 #include "tests/model/chain.h"
 #include "tests/model/mix.h"
 
+_Static_assert(sizeof(struct cn_chain_top) < HEAP_LARGE_BYTES, "a chain is saved with its heap");
+
 #define FAR_US ((uint64_t)1 << 61)
 enum { STEP_US = 1000000, EFFECTS = 512 };
 

@@ -147,7 +147,7 @@ static void server_start(uint32_t id)
     server->kv = kv_memory_interface(server->store);
     heap_set_large(KEPT_BYTES_MAX);
     enum err err = raft_new(&options, id, raft_world->now_us, &server->kv, &server->raft);
-    heap_set_large(2 * HEAP_LARGE_BYTES); /* above the list of deferred messages */
+    heap_set_large(HEAP_LARGE_BYTES); /* above the list of deferred messages */
     if (err != ERR_OK)
         model_violation("server %u cannot read its own disk: %s", id, err_name(err));
     server->commit = 0;
