@@ -43,7 +43,8 @@ static bool is_free(struct server *server, const char *address)
 {
     for (const struct server_contact *it = server->contacts; it < server->contacts + BOUND_MASTERS;
          it++)
-        if (it->is_up && strcmp(it->dialed, address) == 0 && !is_in_doubt(server, it))
+        if (it->is_up && !it->is_stranger && strcmp(it->dialed, address) == 0 &&
+            !is_in_doubt(server, it))
             return false;
     return address[0] != '\0';
 }
@@ -97,6 +98,7 @@ void server_address_answered(struct server *server, uint32_t master, const struc
     contact->has_failed = hello == NULL;
     contact->starts_over = contact->is_up && hello == NULL;
     contact->is_up = hello != NULL;
+    contact->is_stranger = hello != NULL && !server_identity_allows(server, master, &hello->disk);
     if (hello != NULL && hello->id == master)
         memcpy(contact->proven, contact->dialed, sizeof contact->proven);
 }

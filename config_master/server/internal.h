@@ -78,6 +78,7 @@ struct server_contact {
     char proven[BOUND_ADDRESS_BYTES + 1]; /* Where it last answered; "": nowhere yet. */
     uint32_t source;                      /* Where `dialed` comes from. */
     bool is_up;
+    bool is_stranger; /* It has answered with another disk (D11), so its link is of no use. */
     bool has_failed;  /* An attempt at `dialed` has failed. */
     bool starts_over; /* The link was lost, or there is a new claim. */
     uint64_t due_us;  /* Neither the next address nor a probe is tried before. */
