@@ -105,7 +105,7 @@ static uint64_t count_objects(struct world *world, const struct plan_row *row, u
     struct sim_process *head = process_find(world, SIM_NODE, row->members[0].node);
     struct kv store = kv_memory_interface(disk_store(sim_node_disk(head)));
     struct kv_scan rows =
-        kv_scan_begin(&store, CN_FAMILY_OBJECTS, slice_of(from, 12), slice_of(to, 12));
+        kv_scan_heads(&store, CN_FAMILY_OBJECTS, slice_of(from, 12), slice_of(to, 12));
     uint64_t count = 0;
     while (kv_scan_next(&rows))
         count++;
@@ -135,7 +135,7 @@ static uint64_t count_bytes(struct world *world, const struct plan_row *row, uin
         bytes_put_u32(to, row->chain);
         bytes_put_u64(to + 4, ranges[i].bucket + 1);
         struct kv_scan rows =
-            kv_scan_begin(&store, ranges[i].family, slice_of(from, 12), slice_of(to, 12));
+            kv_scan_heads(&store, ranges[i].family, slice_of(from, 12), slice_of(to, 12));
         struct cn_row_facts facts;
         struct content_sum sum;
         while (kv_scan_next(&rows))
