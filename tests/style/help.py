@@ -84,8 +84,7 @@ class Help(unittest.TestCase):
         self.assertEqual(help_of("admin scrubs"), help_of("admin"))
 
     def test_beta_parts_say_so(self):
-        for words in "admin bucket-coding", "mount":
-            self.assertIn("(beta)", help_of(words).splitlines()[2])
+        self.assertIn("(beta)", help_of("mount").splitlines()[2])
         self.assertIn("(beta)", options(help_of("mirror"))["--failback"])
 
 

@@ -571,7 +571,7 @@ static const struct cli_operation helps[] = {
     {"bucket-owner", "BUCKET ID|none", "Set the access key whose quota a bucket counts toward.",
      "photos app"},
     {"bucket-coding", "[BUCKET [K+M|off]] [--after TIME] [--min-size SIZE] [--dry-run] [--wait]",
-     "Set or show the erasure coding of a bucket (beta).\nLarge objects become K data and M parity "
+     "Set or show the erasure coding of a bucket.\nLarge objects become K data and M parity "
      "fragments; off turns them back into replicas.",
      "photos 4+2"},
     {"backup", "FILE", "Back up the masters' state, including secrets (-: standard output).",
