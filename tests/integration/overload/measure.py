@@ -64,6 +64,7 @@ class Measurement:
         return upper_quartile([response.end - response.start if response.outcome == "ok" else math.inf for response in responses])
 
     def run_load(self, outstanding, seconds, rate=0):
+        self.keep_cold()
         machine = Machine()
         samples = []
         start = time.monotonic()
