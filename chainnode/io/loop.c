@@ -66,13 +66,23 @@ static void look_at_values_disk(struct node *node, uint64_t written_bytes)
     kv_store_set_values_share(node->store, space_reclaim_share(space));
 }
 
+/* The reserve rises when a write has met a full disk and has taken from the ballast. A small
+ * ballast lasts for only a few such writes, so the node cannot wait for its next regular look. */
+static bool has_reserve_risen(const struct node *node)
+{
+    uint64_t for_values = 0;
+    (void)kv_store_values_disk(node->store, &for_values);
+    return for_values > node->values_space.store_needs_bytes ||
+           kv_store_reserve_bytes(node->store) > node->space.store_needs_bytes;
+}
+
 static void step_space(struct node *node)
 {
     struct space *space = &node->space;
     bool was_full = space->is_full || node->values_space.is_full;
     uint64_t total_bytes;
     uint64_t free_bytes;
-    if (!space_wants_look(space, node->now_us))
+    if (!space_wants_look(space, node->now_us) && !has_reserve_risen(node))
         return;
     if (kv_space_is_oversized() && !node->is_halted) {
         log_warning("quota_found", "dir=%s", node->settings->own.directory);

@@ -96,6 +96,16 @@ remove() { # the keys on standard input
 }
 take_last_byte() { dd if=/dev/zero of="$disk/foreign" bs=4k oflag=append conv=notrunc status=none 2>/dev/null; }
 is_reported_full() { take_last_byte; "$catena" status | grep 'node 2 has reached the reserve' >/dev/null; }
+is_named() { # COMMAND...
+    take_last_byte
+    "$@" >"$work/answer" 2>&1
+    grep -qE 'the disk of node 2 is full|InsufficientStorage.*The disk of storage node 2 is full' "$work/answer"
+}
+
+# An almost empty node has little ballast. Each put that it accepts now releases some, which the other program takes.
+until_true 30 "that a node whose disk is filled at once refuses puts" is_named "$catena" put "$work/batch/aaa" other/a
+! grep 'event=halted' "$work/node-2.log" || die "node 2 has used up its ballast"
+rm "$disk/foreign"
 
 # Puts are refused earlier, for a moment, while compactions are behind.
 is_filled() { put_batch; ! stores_at_most $((disk_mib * 1024 * 2 / 5)); }
@@ -121,11 +131,6 @@ report "puts work"
 all_alive
 
 # The node may still be giving space back, so each attempt fills the disk again.
-is_named() { # COMMAND...
-    take_last_byte
-    "$@" >"$work/answer" 2>&1
-    grep -qE 'the disk of node 2 is full|InsufficientStorage.*The disk of storage node 2 is full' "$work/answer"
-}
 for key in a b c d e f g h; do # node 2 is the head of some chains and the tail of others
     until_true 30 "that catena names the full node" is_named "$catena" put "$work/batch/aaa" "other/$key"
     until_true 30 "that the gateway names the full node" is_named s3 "other/$key" -T "$work/batch/aaa"
