@@ -1,6 +1,6 @@
-/* Sends every pread() of catena-node through base/system/failed_reads.h (D233). The dynamic linker
- * gives this definition to RocksDB too, whose C API has no hook for its reads. Only the program
- * links this file, so that tests can define their own. */
+/* Sends every pread() of catena-node through base/system/failed_reads.h (D233), and tells the disk
+ * meter of it (R68). The dynamic linker gives this definition to RocksDB too, whose C API has no
+ * hook for its reads. Only the program links this file, so that tests can define their own. */
 #include <dlfcn.h>
 #include <fcntl.h>
 #include <pthread.h>
@@ -9,6 +9,8 @@
 #include <unistd.h>
 
 #include "base/contract.h"
+#include "base/store/value_log/disk_meter.h"
+#include "base/system/clock.h"
 #include "base/system/failed_reads.h"
 
 static pread_fn *system_pread;
@@ -24,7 +26,11 @@ static void find_system_pread(void)
 __attribute__((visibility("default"))) ssize_t pread(int fd, void *buf, size_t nbytes, off_t offset)
 {
     (void)pthread_once(&once, find_system_pread);
-    return failed_reads_pread(system_pread, fd, buf, nbytes, offset);
+    uint64_t begun_us = clock_monotonic_us();
+    ssize_t got = failed_reads_pread(system_pread, fd, buf, nbytes, offset);
+    if (got > 0)
+        disk_meter_add(disk_meter_own(), begun_us, clock_monotonic_us(), (uint64_t)got);
+    return got;
 }
 
 /* RocksDB's scans call this. The kernel would try a known bad sector again. */

@@ -56,15 +56,6 @@ static struct timing timing_since(uint64_t begun_us)
     return timing;
 }
 
-/* The value log meters its own reads (R68). */
-static struct timing record_timing_since(struct kv_store *store, uint64_t begun_us)
-{
-    struct timing timing = timing_since(begun_us);
-    if (timing.is_slow)
-        kv_store_meter_read(store, begun_us, timing.ended_us);
-    return timing;
-}
-
 /* One slow read may have lost the CPU. Not every file system counts what it reads from a device,
  * so two in a row have waited in any case. */
 static void trust_note(struct kv_trust *trust, struct timing timing)
@@ -101,7 +92,7 @@ static void load_range(struct kv_store *store, struct kv_load *load)
         kv_scan_heads(&kv, load->family, buf_slice(load->key), buf_slice(load->to));
     (void)kv_scan_next(&scan);
     if (kv_scan_end(&scan) == ERR_OK)
-        load->record_timing = record_timing_since(store, begun_us);
+        load->record_timing = timing_since(begun_us);
 }
 
 /* If the record cannot be read, the next try meets the error itself. */
@@ -112,7 +103,7 @@ static void load_record(struct kv_store *store, struct kv_load *load)
     struct kv_values_record record;
     uint64_t begun_us = clock_monotonic_us();
     if (kv_journal_get(store->journal, NULL, load->family, key, &row) == ERR_OK)
-        load->record_timing = record_timing_since(store, begun_us);
+        load->record_timing = timing_since(begun_us);
     if (row != NULL && load->kind != MISS_HEAD && kv_values_reads(store->values, load->family) &&
         kv_values_points(store->values, load->family, key, buf_slice(row), &record)) {
         begun_us = clock_monotonic_us();
@@ -194,7 +185,7 @@ static enum err get_row(struct kv_cached *cached, enum miss_kind kind, unsigned 
     }
     uint64_t begun_us = clock_monotonic_us();
     enum err err = kv_journal_get(journal, NULL, family, key, ret_row);
-    trust_note(&cached->records, record_timing_since(cached->store, begun_us));
+    trust_note(&cached->records, timing_since(begun_us));
     return err;
 }
 

@@ -29,8 +29,6 @@ struct kv_store {
     pthread_mutex_t writing;
 };
 
-/* R68: the read of a record has succeeded, and may have been work for the disk. */
-void kv_store_meter_read(const struct kv_store *store, uint64_t begun_us, uint64_t ended_us);
 /* Replaces a stored record, or NULL, by the head of its value. ERR_CORRUPT: then by NULL. */
 enum err kv_store_cut_to_head(const struct kv_store *store, unsigned family, struct buf **record,
                               struct kv_rest *ret_rest);

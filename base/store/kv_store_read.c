@@ -8,9 +8,7 @@
 #include "base/store/reclaim/kv_reclaim.h"
 #include "base/store/value_layer/kv_values.h"
 #include "base/store/value_layer/kv_values_row.h"
-#include "base/store/value_log/disk_meter.h"
 #include "base/store/value_log/value_sweep.h"
-#include "base/system/clock.h"
 
 struct kv_iterator {
     struct kv_walk walk;
@@ -41,14 +39,6 @@ static enum err store_ops_get(void *context, unsigned family, struct slice key,
                : kv_journal_get(store->journal, reads->view, family, key, ret_value);
 }
 
-void kv_store_meter_read(const struct kv_store *store, uint64_t begun_us, uint64_t ended_us)
-{
-    enum { BLOCK_BYTES = 16 << 10 };
-    if (store->values != NULL)
-        disk_meter_add(value_log_meter(kv_values_log(store->values)), begun_us, ended_us,
-                       BLOCK_BYTES);
-}
-
 enum err kv_store_cut_to_head(const struct kv_store *store, unsigned family, struct buf **record,
                               struct kv_rest *ret_rest)
 {
@@ -70,11 +60,9 @@ static enum err store_ops_get_head(void *context, unsigned family, struct slice 
     const struct kv_store_reads *reads = context;
     struct kv_store *store = reads->store;
     PRE(family < store->family_count);
-    uint64_t begun_us = clock_monotonic_us();
     enum err err = kv_journal_get(store->journal, reads->view, family, key, ret_head);
     if (err != ERR_OK)
         return err;
-    kv_store_meter_read(store, begun_us, clock_monotonic_us());
     return kv_store_cut_to_head(store, family, ret_head, ret_rest);
 }
 

@@ -555,7 +555,7 @@ static void start_threads(struct worker *worker)
     folders_start(node->preserved, worker->store, node_post, node);
     worker->reclaimer = reclaimer_new(&reclaimer);
     worker->read_ahead = kv_read_ahead_new(worker->store);
-    node->disk_meter = value_log_meter(kv_store_value_log(worker->store));
+    node->disk_meter = disk_meter_own();
     const struct verifier_options verifier = {
         .cluster = node->identity->cluster,
         .directory = node->settings->own.directory,

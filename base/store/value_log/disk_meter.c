@@ -25,6 +25,12 @@ static uint64_t larger(uint64_t a, uint64_t b)
     return a > b ? a : b;
 }
 
+struct disk_meter *disk_meter_own(void)
+{
+    static struct disk_meter meter;
+    return &meter;
+}
+
 void disk_meter_add(struct disk_meter *meter, uint64_t begun_us, uint64_t ended_us, uint64_t bytes)
 {
     if (ended_us - begun_us < CACHED_US)

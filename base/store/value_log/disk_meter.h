@@ -29,6 +29,9 @@ struct disk_meter {
     uint64_t backlog_bytes; /* written, and perhaps not yet on the disk */
 };
 
+/* The one of this process. catena-node tells it of every read, also of RocksDB's. */
+struct disk_meter *disk_meter_own(void);
+
 /* A read or a sync of that many bytes has succeeded. */
 void disk_meter_add(struct disk_meter *meter, uint64_t begun_us, uint64_t ended_us, uint64_t bytes);
 

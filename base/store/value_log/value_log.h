@@ -37,7 +37,6 @@
 #include "base/list.h"
 #include "base/slice.h"
 
-struct disk_meter;
 struct kv_log_walk;
 struct value_log;
 
@@ -256,8 +255,6 @@ void value_log_request_run(struct value_log *log, const struct value_pointer *po
                            size_t count, size_t key_length);
 /* As kv_ops.walk_log. The caller need not be inside. */
 bool value_log_walk_keys(const struct value_log *log, struct kv_log_walk *walk);
-/* The load on the log's disk. Valid until the log is closed. */
-struct disk_meter *value_log_meter(struct value_log *log);
 
 /* For whoever reads a value from its file without being inside: that may be gone by then. */
 struct value_place {

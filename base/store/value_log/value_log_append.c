@@ -158,7 +158,7 @@ static enum err sync_stream(struct value_log *log, struct stream *stream)
         return err;
     uint64_t begun_us = clock_monotonic_us();
     if (log->system.fdatasync(stream->fd) == 0) {
-        disk_meter_add(&log->meter, begun_us, clock_monotonic_us(),
+        disk_meter_add(disk_meter_own(), begun_us, clock_monotonic_us(),
                        stream->segment->bytes - stream->synced_bytes);
         stream->synced_bytes = stream->started_bytes = stream->segment->bytes;
         drop_cold(stream);

@@ -141,8 +141,6 @@ struct value_log {
     unsigned file_count;
     uint64_t file_clock;
     _Atomic uint64_t unopened_id; /* the last segment whose file was gone or corrupt for a reader */
-
-    struct disk_meter meter;
 };
 
 struct record_header {

@@ -9,7 +9,6 @@
 #include "base/buf.h"
 #include "base/contract.h"
 #include "base/store/value_log/value_log_internal.h"
-#include "base/system/clock.h"
 #include "base/system/disk_read.h"
 #include "base/system/failed_reads.h"
 #include "base/text.h"
@@ -137,10 +136,7 @@ static enum err read_file(struct value_log *log, uint64_t id, uint64_t offset, u
      * POSIX_FADV_RANDOM would also slow the sequential readers that share the descriptor. */
     if (!may_read_ahead && !failed_reads_cover(fd, offset, length))
         (void)posix_fadvise(fd, (off_t)offset, (off_t)length, POSIX_FADV_WILLNEED);
-    uint64_t begun_us = clock_monotonic_us();
     err = disk_read(fd, log->listed_directory, offset, into, length);
-    if (err == ERR_OK)
-        disk_meter_add(&log->meter, begun_us, clock_monotonic_us(), length);
     file_return(log, fd, place);
     return err;
 }
@@ -240,16 +236,14 @@ static enum err load_pages(struct value_log *log, int fd, uint64_t offset, size_
     if (failed_reads_cover(fd, offset, length))
         return ERR_CORRUPT;
     uint8_t last = 0;
-    uint64_t begun_us = clock_monotonic_us();
     (void)posix_fadvise(fd, (off_t)offset, (off_t)length, POSIX_FADV_WILLNEED);
+    disk_meter_requested(disk_meter_own(), length);
     enum err err = disk_read(fd, log->listed_directory, offset + length - 1, &last, 1);
     if (err == ERR_OK && lacks_pages(fd, offset, length)) {
         struct buf *value = buf_new(length);
         err = disk_read(fd, log->listed_directory, offset, value->data, length);
         buf_unref(value);
     }
-    if (err == ERR_OK)
-        disk_meter_add(&log->meter, begun_us, clock_monotonic_us(), length);
     return err;
 }
 
@@ -312,7 +306,7 @@ static void request_stretch(struct value_log *log, uint64_t id, uint64_t begin, 
         at = next;
     }
     file_return(log, fd, place);
-    disk_meter_requested(&log->meter, end - begin);
+    disk_meter_requested(disk_meter_own(), end - begin);
 }
 
 void value_log_request_run(struct value_log *log, const struct value_pointer *pointers,
@@ -327,9 +321,4 @@ void value_log_request_run(struct value_log *log, const struct value_pointer *po
         request_stretch(log, first->segment, first->offset, end);
     }
     (void)pthread_mutex_unlock(&log->run_mutex);
-}
-
-struct disk_meter *value_log_meter(struct value_log *log)
-{
-    return &log->meter;
 }

@@ -11,7 +11,6 @@
 #include "base/buf.h"
 #include "base/contract.h"
 #include "base/store/value_log/value_log_internal.h"
-#include "base/system/clock.h"
 #include "base/system/device_read.h"
 #include "base/system/disk_read.h"
 #include "base/system/failed_reads.h"
@@ -120,13 +119,10 @@ static ssize_t read_more(struct value_sweep *sweep, uint64_t id, size_t bytes)
         sweep->capacity = sweep->held + bytes;
         sweep->buffer = mem_realloc(sweep->buffer, sweep->capacity);
     }
-    uint64_t begun_us = clock_monotonic_us();
     size_t got = 0;
     enum err err = device_read(segment_path(sweep->log, id, path), sweep->offset + sweep->held,
                                bytes, sweep->buffer + sweep->held, &got);
     sweep->held = err == ERR_NOT_FOUND ? 0 : sweep->held + got;
-    if (got > 0)
-        disk_meter_add(&sweep->log->meter, begun_us, clock_monotonic_us(), got);
     return got > 0 || err == ERR_OK || err == ERR_NOT_FOUND ? (ssize_t)got : -1;
 }
 
