@@ -91,9 +91,10 @@ static struct buf *load_batch(struct kv_read_ahead *ahead, unsigned family, stru
     return next;
 }
 
-static bool is_ready(const struct stream *stream)
+static bool is_ready(const struct stream *stream, struct slice to)
 {
-    return stream->next == NULL || stream->count >= 2;
+    return stream->next == NULL || stream->count >= 2 ||
+           (to.length > 0 && slice_compare(to, buf_slice(stream->next)) <= 0);
 }
 
 /* The stream with the fewest batches, or NULL if none needs one. Ties go round from `first`. */
@@ -181,7 +182,7 @@ static void drop_batches_before(struct stream *stream, struct slice key)
 }
 
 bool kv_read_ahead_is_ready(struct kv_read_ahead *ahead, uint64_t id, unsigned family,
-                            struct slice from, struct slice to)
+                            struct slice from, struct slice to, struct slice end)
 {
     PRE(id != 0);
     if (!kv_values_reads(ahead->store->values, family))
@@ -194,11 +195,11 @@ bool kv_read_ahead_is_ready(struct kv_read_ahead *ahead, uint64_t id, unsigned f
         if (stream->id != id || stream->family != family) {
             stream_release(stream);
             *stream = (struct stream){
-                .id = id, .family = family, .next = buf_copy(from), .to = buf_copy(to)};
+                .id = id, .family = family, .next = buf_copy(from), .to = buf_copy(end)};
         }
         stream->asked_at = ahead->clock;
         drop_batches_before(stream, from);
-        is_loaded = is_ready(stream);
+        is_loaded = is_ready(stream, to);
         stream->is_awaited = !is_loaded;
         if (stream->next != NULL && stream->count < BATCHES)
             (void)pthread_cond_signal(&ahead->thread.changed);

@@ -14,9 +14,9 @@ struct kv_read_ahead *kv_read_ahead_new(struct kv_store *store);
 /* Waits for one read at most. NULL is allowed. */
 void kv_read_ahead_free(struct kv_read_ahead *ahead);
 
-/* The reader `id` (not 0) has come to `from`, and will continue up to `to`. Returns whether at
- * least one batch from there on is loaded; if not, ask again soon. Never waits for the disk. */
+/* The reader `id` (not 0) wants to read [from, to), and will continue up to `end`. Returns whether
+ * that range or a whole batch of it is loaded; if not, ask again soon. Never waits for the disk. */
 bool kv_read_ahead_is_ready(struct kv_read_ahead *ahead, uint64_t id, unsigned family,
-                            struct slice from, struct slice to);
+                            struct slice from, struct slice to, struct slice end);
 
 #endif

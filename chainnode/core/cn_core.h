@@ -85,12 +85,15 @@ struct cn_options {
     uint32_t folders_count;
     /* Lets the driver load the values of a resync into memory before the core reads them. */
     struct cn_read_ahead {
-        /* Whether the first records of [from, to) can be read without waiting for the disk. It
-         * never blocks. `stream` identifies the resync. NULL: they always can. */
+        /* Whether [from, to), or a message's worth of it, can be read without waiting for the disk.
+         * The resync `stream` will go on until `end`. It never blocks. NULL: it always can. */
         bool (*is_ready)(void *context, uint64_t stream, unsigned family, struct slice from,
-                         struct slice to);
+                         struct slice to, struct slice end);
         void *context;
     } read_ahead;
+    /* If not NULL: a monotonic clock that also advances during a step. It only limits how long the
+     * reads of resyncs hold up the node (D269). */
+    uint64_t (*clock_us)(void);
     /* If not NULL: whether the store may now answer ERR_CORRUPT from its memory of a failed read
      * that it has not yet tried again (R200). Nothing is declared lost on such an answer. */
     bool (*has_unconfirmed_failures)(void);

@@ -256,10 +256,10 @@ static void view_close(void *context, void *view)
 }
 
 static bool is_read_ahead(void *context, uint64_t stream, unsigned family, struct slice from,
-                          struct slice to)
+                          struct slice to, struct slice end)
 {
     struct worker *worker = context;
-    return kv_read_ahead_is_ready(worker->read_ahead, stream, family, from, to);
+    return kv_read_ahead_is_ready(worker->read_ahead, stream, family, from, to, end);
 }
 
 static uint64_t users_bytes(void *context)
@@ -466,6 +466,7 @@ static enum err start_core(struct worker *worker)
         .pending_bytes_max = settings->pending_bytes,
         .has_lost_values = worker->has_lost_values,
         .read_ahead = {.is_ready = is_read_ahead, .context = worker},
+        .clock_us = clock_monotonic_us,
         .has_unconfirmed_failures = failed_reads_are_unconfirmed,
     };
     if (host_boot_id(&options.boot) != ERR_OK)

@@ -312,6 +312,22 @@ static void note_alarm(void *process, const char *line)
     losses_judge_alarm(process, line);
 }
 
+static struct world *slow_world;
+
+/* D269: now and then a read takes so long that its message has to end. */
+static uint64_t clock_of_slow_reads(void)
+{
+    static uint64_t now_us;
+    return now_us += world_once_in(slow_world, 40) ? 20000 : 0;
+}
+
+static bool is_read_ahead(void *context, uint64_t stream, unsigned family, struct slice from,
+                          struct slice to, struct slice end)
+{
+    (void)stream, (void)family, (void)from, (void)to, (void)end;
+    return !world_once_in(context, 4);
+}
+
 static void node_start(struct sim_process *process)
 {
     struct sim_node *node = process->self;
@@ -369,6 +385,11 @@ static void node_start(struct sim_process *process)
         .alarm = {.emit = note_alarm, .context = process},
         .on_resync = {.call = joiners_note_resync, .context = process},
     };
+    if (world->options.seed % 37 >= 33) {
+        slow_world = world;
+        options.clock_us = clock_of_slow_reads;
+        options.read_ahead = (struct cn_read_ahead){.is_ready = is_read_ahead, .context = world};
+    }
     node->has_met_corruption = false;
     options.folders = kv_memory_folders(disk_store(node->disk), &options.folders_count);
     node->kv = fault_reader_init(&node->reader, process, disk_store(node->disk));

@@ -129,7 +129,8 @@ static enum err pass_block(struct cn_core *core, unsigned family, struct slice r
 }
 
 static enum err pack(struct cn_core *core, unsigned family, struct slice from, struct slice to,
-                     bool is_lenient, struct buf **ret_rows, struct cn_key *ret_next)
+                     uint64_t until_us, bool is_lenient, struct buf **ret_rows,
+                     struct cn_key *ret_next)
 {
     struct kv_iterator *rows = kv_iterate(&core->kv, family, from, to);
     struct buf *packed = buf_new(BOUND_FRAME_PAYLOAD_BYTES);
@@ -159,7 +160,7 @@ static enum err pack(struct cn_core *core, unsigned family, struct slice from, s
             err = ERR_CORRUPT;
             break;
         }
-        if (!does_fit(used, key, value)) {
+        if (!does_fit(used, key, value) || (used > 0 && cn_sync_is_late(core, until_us))) {
             memcpy(ret_next->bytes, key.data, key.length);
             ret_next->length = key.length;
             break;
@@ -198,15 +199,15 @@ static enum err pack(struct cn_core *core, unsigned family, struct slice from, s
 }
 
 enum err cn_sync_pack(struct cn_core *core, unsigned family, struct slice from, struct slice to,
-                      struct buf **ret_rows, struct cn_key *ret_next)
+                      uint64_t until_us, struct buf **ret_rows, struct cn_key *ret_next)
 {
-    return pack(core, family, from, to, false, ret_rows, ret_next);
+    return pack(core, family, from, to, until_us, false, ret_rows, ret_next);
 }
 
 enum err cn_sync_pack_readable(struct cn_core *core, unsigned family, struct slice from,
                                struct slice to, struct buf **ret_rows, struct cn_key *ret_next)
 {
-    return pack(core, family, from, to, true, ret_rows, ret_next);
+    return pack(core, family, from, to, 0, true, ret_rows, ret_next);
 }
 
 bool cn_sync_next(struct cn_sync_cursor *cursor, struct slice *ret_key, struct slice *ret_value)

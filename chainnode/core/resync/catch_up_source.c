@@ -334,7 +334,8 @@ static enum wire_resync_reason step(struct cn_core *core, struct cn_chain *chain
 }
 
 enum wire_resync_reason cn_catch_up_pack(struct cn_core *core, struct cn_chain *chain,
-                                         struct buf **ret_changes, bool *ret_is_last)
+                                         uint64_t until_us, struct buf **ret_changes,
+                                         bool *ret_is_last)
 {
     PRE(chain->apply_emitted == chain->settled.lsn);
     struct cn_catch_up *run = chain->source.catch_up;
@@ -352,6 +353,8 @@ enum wire_resync_reason cn_catch_up_pack(struct cn_core *core, struct cn_chain *
         enum wire_resync_reason reason = step(core, chain);
         if (reason != WIRE_RESYNC_RETURNED)
             return reason;
+        if (cn_sync_is_late(core, until_us))
+            break;
     }
     *ret_changes = take_items(run);
     *ret_is_last = run->length == 0 && is_at_round_end(run) && run->lsn == chain->settled.lsn;

@@ -23,6 +23,7 @@ void cn_catch_up_open(struct cn_chain *chain, struct buf *doubts);
 /* Packs the payload of the next message. All applied entries must be settled. Returns
  * WIRE_RESYNC_RETURNED, or the reason to give up; there is no payload then. */
 enum wire_resync_reason cn_catch_up_pack(struct cn_core *core, struct cn_chain *chain,
-                                         struct buf **ret_changes, bool *ret_is_last);
+                                         uint64_t until_us, struct buf **ret_changes,
+                                         bool *ret_is_last);
 
 #endif

@@ -18,6 +18,8 @@ struct cn_pace {
     uint64_t rate;        /* bytes per second; 0: no limit */
     uint64_t reserved_us; /* the ranges read so far use up the rate until this time */
     uint64_t due_us;      /* the earliest `resume_us` of a chain; 0: none waits */
+    uint64_t read_at_us;  /* the core's time during the last read */
+    uint64_t read_us;     /* how long all reads at that time have taken */
 };
 
 /* The copy of a chain that was left and that is being deleted (R44). */

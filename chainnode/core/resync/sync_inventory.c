@@ -165,6 +165,7 @@ struct packer {
     struct cn_chain *chain;
     const struct cn_inventory *inventory; /* NULL: this is the joining replica */
     unsigned family;
+    uint64_t until_us;
     struct kv_scan scan;
     struct buf *rows;
     size_t used;
@@ -252,7 +253,10 @@ static enum err add_records(struct packer *packer, struct cn_key *ret_next)
             return ERR_OK;
         if (scan->key.length > CN_KEY_BYTES_MAX)
             return ERR_CORRUPT;
-        err = is_read ? add_record(packer) : add_corrupt(packer);
+        if (packer->used > 0 && cn_sync_is_late(packer->core, packer->until_us))
+            err = ERR_BUSY;
+        else
+            err = is_read ? add_record(packer) : add_corrupt(packer);
     }
     if (err != ERR_BUSY && err != ERR_CORRUPT)
         return err;
@@ -261,20 +265,21 @@ static enum err add_records(struct packer *packer, struct cn_key *ret_next)
 }
 
 enum err cn_inventory_pack(struct cn_core *core, struct cn_chain *chain, unsigned family,
-                           struct slice from, struct slice to, struct buf **ret_rows,
-                           struct cn_key *ret_next)
+                           struct slice from, struct slice to, uint64_t until_us,
+                           struct buf **ret_rows, struct cn_key *ret_next)
 {
     const struct cn_inventory *inventory = chain->source.inventory;
     bool has_stubs = chain->role == CN_ROLE_JOINER ? cn_inventory_covers(core, chain, family)
                                                    : inventory != NULL && has_values(family);
     if (!has_stubs)
-        return cn_sync_pack(core, family, from, to, ret_rows, ret_next);
+        return cn_sync_pack(core, family, from, to, until_us, ret_rows, ret_next);
     bool ends_early = inventory != NULL && slice_compare(cn_key_slice(&inventory->end), to) < 0;
     struct packer packer = {
         .core = core,
         .chain = chain,
         .inventory = inventory,
         .family = family,
+        .until_us = until_us,
         .scan =
             kv_scan_heads(&core->kv, family, from, ends_early ? cn_key_slice(&inventory->end) : to),
         .rows = buf_new(BOUND_FRAME_PAYLOAD_BYTES),

@@ -33,7 +33,7 @@ void cn_inventory_heard(struct cn_chain *chain, const struct wire_message *messa
 
 /* As cn_sync_pack, with stubs for the records that the joining replica has. */
 enum err cn_inventory_pack(struct cn_core *core, struct cn_chain *chain, unsigned family,
-                           struct slice from, struct slice to, struct buf **ret_rows,
-                           struct cn_key *ret_next);
+                           struct slice from, struct slice to, uint64_t until_us,
+                           struct buf **ret_rows, struct cn_key *ret_next);
 
 #endif

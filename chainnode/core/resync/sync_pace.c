@@ -1,6 +1,8 @@
 #include "chainnode/core/resync/sync_pace.h"
 
+#include "base/generic/u64.h"
 #include "chainnode/core/format/rows_codec.h"
+#include "chainnode/core/integrity/sync_state.h"
 #include "chainnode/core/state/link.h"
 #include "chainnode/core/state/state.h"
 
@@ -12,7 +14,10 @@ enum {
     TIMED_BYTES = 65536, /* a smaller range takes as long as the queue ahead of it */
     TURN_POLL_US = 20000,
     TURN_POLLS_MISSED = 3,
-    TURN_US = 5000000, /* on a full link, an acknowledgement can take this long */
+    TURN_US = 5000000,     /* on a full link, an acknowledgement can take this long */
+    SLICE_US = 20000,      /* of reading; clients and heartbeats wait for it */
+    SLICE_US_MAX = 100000, /* what a longer one counts as when the chains take turns */
+    RESTED_US = 1000000,   /* a chain that has not rested for this long is not waiting for a turn */
 };
 
 static void wake_at(struct cn_core *core, uint64_t due_us)
@@ -78,9 +83,39 @@ void cn_pace_acked(struct cn_core *core, const struct cn_chain *chain)
         cn_link_note_transfer(core, core->now_us - chain->source.range_us);
 }
 
+uint64_t cn_pace_begin_read(const struct cn_core *core)
+{
+    return core->options.clock_us == NULL ? 0 : core->options.clock_us() + SLICE_US;
+}
+
+void cn_pace_end_read(struct cn_core *core, struct cn_chain *chain, uint64_t until_us)
+{
+    if (until_us == 0)
+        return;
+    struct cn_pace *pace = CN_PACE(core);
+    uint64_t took_us = core->options.clock_us() - (until_us - SLICE_US);
+    pace->read_us = (pace->read_at_us == core->now_us ? pace->read_us : 0) + took_us;
+    pace->read_at_us = core->now_us;
+    if (took_us < SLICE_US)
+        return;
+    chain->source.rests_until_us = core->now_us;
+    LIST_FOREACH (node, &core->active) {
+        const struct cn_source *other = &CONTAINER_OF(node, struct cn_chain, active)->source;
+        if (other->rests_until_us != 0 && core->now_us < other->rests_until_us + RESTED_US)
+            chain->source.rests_until_us += u64_min(took_us, SLICE_US_MAX);
+    }
+}
+
 bool cn_pace_yields(struct cn_core *core, struct cn_chain *chain)
 {
     struct cn_source *source = &chain->source;
+    if (CN_PACE(core)->read_at_us == core->now_us && CN_PACE(core)->read_us >= SLICE_US)
+        source->rests_until_us = u64_max(source->rests_until_us, core->now_us + 1);
+    if (core->now_us < source->rests_until_us) {
+        source->resume_us = source->rests_until_us;
+        wake_at(core, source->resume_us);
+        return true;
+    }
     if (!must_yield(core, source)) {
         source->yields_since_us = 0;
         if (source->next_number == source->acked_number + 1)
@@ -95,17 +130,26 @@ bool cn_pace_yields(struct cn_core *core, struct cn_chain *chain)
     return true;
 }
 
+bool cn_pace_is_read_ahead(const struct cn_core *core, const struct cn_chain *chain,
+                           uint64_t stream, unsigned family, struct slice from, struct slice to)
+{
+    const struct cn_read_ahead *ahead = &core->options.read_ahead;
+    struct cn_key end = cn_key_chain(chain->id + 1);
+    return ahead->is_ready == NULL ||
+           ahead->is_ready(ahead->context, stream, family, from, to, cn_key_slice(&end));
+}
+
 bool cn_pace_allows(struct cn_core *core, struct cn_chain *chain, unsigned family,
-                    struct slice from)
+                    struct slice from, struct slice to)
 {
     struct cn_source *source = &chain->source;
-    const struct cn_read_ahead *ahead = &core->options.read_ahead;
+    const struct cn_inventory *inventory = source->inventory;
     if (cn_pace_holds(core, chain) || cn_pace_yields(core, chain))
         return false;
-    if (ahead->is_ready == NULL || source->is_comparing)
-        return true;
-    struct cn_key end = cn_key_chain(chain->id + 1);
-    if (ahead->is_ready(ahead->context, source->sync, family, from, cn_key_slice(&end)))
+    if (inventory != NULL && inventory->fingerprints.count > 0)
+        return true; /* the values that it lists are not read */
+    uint64_t stream = source->sync + (inventory != NULL ? inventory->number << 32 : 0);
+    if (cn_pace_is_read_ahead(core, chain, stream, family, from, to))
         return true;
     source->resume_us = core->now_us + READ_AHEAD_POLL_US;
     wake_at(core, source->resume_us);

@@ -1,5 +1,5 @@
-/* When the source of a resync may read its next range (D84). Pacing only delays: it never changes
- * what is sent.
+/* When the source of a resync may read its next range (D84). Pacing never changes which records
+ * are sent.
  *
  * - All resyncs of a node share the cluster's setting `repair-rate`. Each range reserves its time
  *   after the earlier reservations, so the chains take turns and none of them looks stuck.
@@ -7,7 +7,9 @@
  *   that a request queues behind little resync data.
  * - While it serves clients and its links are full, all its resyncs together, catch-ups included,
  *   add no range once 1.5 MiB are in flight, and rest between ranges (R118).
- * - A range for an empty joiner waits until the driver has read its values ahead. */
+ * - A range whose values the joiner lacks waits until the driver has read them ahead.
+ * - A read that waits for the disk anyway ends after 20 ms, with a shorter message. Then the
+ *   clients are served, and the node's other resyncs get their turn (D269). */
 #ifndef CATENA_CHAINNODE_CORE_SYNC_PACE_H
 #define CATENA_CHAINNODE_CORE_SYNC_PACE_H
 
@@ -26,12 +28,18 @@ static inline void cn_pace_note_client(struct cn_core *core)
 bool cn_pace_holds(const struct cn_core *core, const struct cn_chain *chain);
 /* The joiner has acknowledged a range; before the source's state is changed. */
 void cn_pace_acked(struct cn_core *core, const struct cn_chain *chain);
-/* True: the links are full, and the chain is touched when it should ask again. */
+/* True: the links are full or the disk is slow. The chain is touched when it should ask again. */
 bool cn_pace_yields(struct cn_core *core, struct cn_chain *chain);
-/* Whether the range that starts at `from` may be read now. If not, the chain is touched when it
- * should ask again. */
+/* As cn_read_ahead, for a stream that goes on to the end of the chain. */
+bool cn_pace_is_read_ahead(const struct cn_core *core, const struct cn_chain *chain,
+                           uint64_t stream, unsigned family, struct slice from, struct slice to);
+/* Whether the range [from, to) may be read now. If not, the chain is touched when it should ask
+ * again. */
 bool cn_pace_allows(struct cn_core *core, struct cn_chain *chain, unsigned family,
-                    struct slice from);
+                    struct slice from, struct slice to);
+/* Around the reads for one message. The first returns until when they may last; 0: without end. */
+uint64_t cn_pace_begin_read(const struct cn_core *core);
+void cn_pace_end_read(struct cn_core *core, struct cn_chain *chain, uint64_t until_us);
 /* A range of that size was read for the joiner. */
 void cn_pace_sent(struct cn_core *core, struct cn_chain *chain, uint64_t bytes);
 

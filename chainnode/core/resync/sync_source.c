@@ -398,10 +398,12 @@ static bool send_next(struct cn_core *core, struct cn_chain *chain)
         to = end_of_range(ranges, source->probe, &end);
     }
     if (!cn_inventory_is_ready(core, chain, cn_sync_family(source->step), from, to) ||
-        !cn_pace_allows(core, chain, cn_sync_family(source->step), from))
+        !cn_pace_allows(core, chain, cn_sync_family(source->step), from, to))
         return false;
-    enum err err =
-        cn_inventory_pack(core, chain, cn_sync_family(source->step), from, to, &rows, &next);
+    uint64_t until_us = cn_pace_begin_read(core);
+    enum err err = cn_inventory_pack(core, chain, cn_sync_family(source->step), from, to, until_us,
+                                     &rows, &next);
+    cn_pace_end_read(core, chain, until_us);
     if (err == ERR_CORRUPT && next.length > 0) {
         end_at_damage(core, chain, &next);
         return false;
@@ -457,7 +459,10 @@ static bool send_changes(struct cn_core *core, struct cn_chain *chain)
     struct buf *changes;
     if (cn_pace_yields(core, chain))
         return false;
-    enum wire_resync_reason reason = cn_catch_up_pack(core, chain, &changes, &source->is_all_sent);
+    uint64_t until_us = cn_pace_begin_read(core);
+    enum wire_resync_reason reason =
+        cn_catch_up_pack(core, chain, until_us, &changes, &source->is_all_sent);
+    cn_pace_end_read(core, chain, until_us);
     if (reason != WIRE_RESYNC_RETURNED) {
         choose_copy(core, chain, reason);
         return false;

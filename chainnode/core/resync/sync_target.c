@@ -18,6 +18,7 @@
 #include "chainnode/core/resync/structs.h"
 #include "chainnode/core/resync/sync_difference.h"
 #include "chainnode/core/resync/sync_inventory.h"
+#include "chainnode/core/resync/sync_pace.h"
 #include "chainnode/core/resync/sync_write.h"
 #include "chainnode/core/state/effects.h"
 #include "chainnode/core/state/entry.h"
@@ -330,7 +331,7 @@ static struct buf *read_own(struct cn_core *core, struct cn_chain *chain,
     struct cn_key next;
     struct buf *rows;
     enum err err =
-        cn_inventory_pack(core, chain, items->family, items->from, items->to, &rows, &next);
+        cn_inventory_pack(core, chain, items->family, items->from, items->to, 0, &rows, &next);
     return err == ERR_OK ? rows : buf_new(0);
 }
 
@@ -426,6 +427,18 @@ static void send_inventory(struct cn_core *core, const struct cn_chain *chain,
     buf_unref(list);
 }
 
+/* A corrupt replica reads all of its objects to compare them, and each may cost a seek. */
+static bool would_wait_for_disk(const struct cn_core *core, const struct cn_chain *chain,
+                                const struct wire_sync_items *items)
+{
+    const struct cn_target *target = &chain->target;
+    if (items->family != CN_FAMILY_OBJECTS || target->is_catching_up || !target->is_comparing ||
+        cn_inventory_covers(core, chain, items->family))
+        return false;
+    uint64_t stream = 1ULL << 63 | (uint64_t)chain->id << 32 | (uint32_t)target->sync;
+    return !cn_pace_is_read_ahead(core, chain, stream, items->family, items->from, items->to);
+}
+
 void cn_recv_sync_items(struct cn_core *core, const struct cn_event *event)
 {
     const struct wire_sync_items *items = &event->message->u.sync_items;
@@ -457,6 +470,8 @@ void cn_recv_sync_items(struct cn_core *core, const struct cn_event *event)
         core->dropped++;
         return;
     }
+    if (!target->is_queued[slot] && would_wait_for_disk(core, chain, items))
+        return; /* the source sends it again, as if it was lost */
     struct buf *rows = take_rows(core, chain, event->message, slot);
     if (rows == NULL)
         return;

@@ -109,6 +109,7 @@ struct cn_source {
     uint64_t range_us;    /* a range was acknowledged, or was sent again */
     uint64_t begun_us;
     uint64_t resume_us;       /* no range is read before this time (sync_pace.h); 0: none waits */
+    uint64_t rests_until_us;  /* after reads that have held up the node, its own or another's */
     uint64_t yields_since_us; /* it waits for its turn on a full link since then; 0: it does not */
     uint64_t yielded_us;      /* when it last asked for that turn */
     uint64_t again_us; /* if the joiner is still full then, a resync that only deletes begins */

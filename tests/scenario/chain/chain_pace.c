@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "base/features.h"
+#include "base/generic/u64.h"
 #include "tests/scenario/chain/lib/chain_assert.h"
 #include "tests/unit/base/suite.h"
 
@@ -226,8 +227,66 @@ START_TEST(chunks_that_arrive_during_a_commit_share_the_next_one)
 }
 END_TEST
 
+enum { SEEK_US = 8000, SLICE_US = 20000 };
+static uint64_t disk_us;
+
+/* The source looks at the clock once for each record. */
+static uint64_t seek(void)
+{
+    return disk_us += SEEK_US;
+}
+
+/* The source is held up only briefly, and its chains take turns. */
+static void resync_with_slow_reads(bool is_catch_up)
+{
+    char key[16];
+    struct world *world = filled(0);
+    if (is_catch_up) {
+        join_all(world);
+        world_advance(world, 500000);
+    }
+    world->clock_us = seek;
+    world_crash(world, 1, SIZE_MAX);
+    world_start(world, 1);
+    world_advance(world, 300000);
+    for (uint32_t chain = 0; chain < CHAINS; chain++) {
+        world_row_push(world, chain, "1", 0);
+        world_advance(world, 300000);
+        for (unsigned i = 0; i < 200; i++) {
+            world_put(world, chain, text_format(key, sizeof key, "small-%u", i), "value");
+            world_run(world);
+        }
+        newest_range[chain] = 0;
+    }
+    join_all(world);
+    for (unsigned step = 0; !world->rows[0].is_synced && !world->rows[1].is_synced; step++) {
+        uint64_t before_us = disk_us;
+        ck_assert_uint_lt(step, 20000);
+        world_advance(world, 1000);
+        ck_assert_uint_le(disk_us - before_us, 4ULL * SLICE_US);
+    }
+    ck_assert_uint_gt(u64_min(newest_range[0], newest_range[1]), 40);
+    world_advance(world, 5000000);
+    expect_synced(world);
+    world_free(world);
+}
+
+START_TEST(slow_reads_shorten_the_ranges_of_a_full_resync)
+{
+    resync_with_slow_reads(false);
+}
+END_TEST
+
+START_TEST(slow_reads_shorten_the_messages_of_a_catch_up)
+{
+    resync_with_slow_reads(true);
+}
+END_TEST
+
 SUITE_MAIN("chain_pace", the_chains_of_a_node_share_the_rate_and_take_turns,
            a_new_rate_applies_to_a_resync_that_waits, a_node_with_clients_has_one_range_in_flight,
            a_comparison_that_writes_wait_for_is_charged_what_it_sends,
            any_other_comparison_is_charged_what_it_reads,
-           chunks_that_arrive_during_a_commit_share_the_next_one)
+           chunks_that_arrive_during_a_commit_share_the_next_one,
+           slow_reads_shorten_the_ranges_of_a_full_resync,
+           slow_reads_shorten_the_messages_of_a_catch_up)

@@ -1,6 +1,7 @@
 /* Reading ahead: in the order of the log, ahead of the reader, and not much further. */
 #include "base/store/kv_read_ahead.h"
 
+#include <limits.h>
 #include <sched.h>
 #include <stdatomic.h>
 
@@ -11,6 +12,7 @@
 enum { BATCH = 4096, BATCHES = 6, SPACING = 512, PER_BATCH = BATCH / SPACING, READERS = 40 };
 
 static atomic_uint loads;
+static atomic_uint allowed_loads = UINT_MAX;
 static atomic_uint steps_back;
 
 /* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp): the linker's names */
@@ -23,6 +25,8 @@ void __wrap_value_log_prefetch(struct value_log *log, const struct value_pointer
 {
     static uint64_t last;
     uint64_t position = at->segment * SEGMENT_BYTES + at->offset;
+    while (loads >= allowed_loads)
+        (void)sched_yield();
     __real_value_log_prefetch(log, at, length);
     steps_back += position < last;
     last = position;
@@ -45,7 +49,8 @@ static struct kv_store *filled(unsigned records)
 static bool is_ready(struct kv_read_ahead *ahead, uint64_t id, unsigned number)
 {
     char key[32];
-    return kv_read_ahead_is_ready(ahead, id, CHUNKS, key_of(number, key), slice_of(NULL, 0));
+    return kv_read_ahead_is_ready(ahead, id, CHUNKS, key_of(number, key), slice_of(NULL, 0),
+                                  slice_of(NULL, 0));
 }
 
 static void finish(struct kv_read_ahead *ahead, struct kv_store *store)
@@ -71,6 +76,24 @@ START_TEST(each_value_is_loaded_once_before_the_reader_comes_to_it)
 }
 END_TEST
 
+START_TEST(a_range_is_ready_once_its_own_batch_is_loaded)
+{
+    char from[32];
+    char to[32];
+    struct kv_store *store = filled(BATCHES * BATCH);
+    struct kv_read_ahead *ahead = kv_read_ahead_new(store);
+    allowed_loads = PER_BATCH;
+    while (!kv_read_ahead_is_ready(ahead, 1, CHUNKS, key_of(0, from), key_of(BATCH, to),
+                                   slice_of(NULL, 0)))
+        (void)sched_yield();
+    ck_assert_uint_eq(loads, PER_BATCH);
+    ck_assert(!kv_read_ahead_is_ready(ahead, 1, CHUNKS, key_of(0, from), key_of(BATCH + 1, to),
+                                      slice_of(NULL, 0)));
+    allowed_loads = UINT_MAX;
+    finish(ahead, store);
+}
+END_TEST
+
 START_TEST(more_readers_than_slots_all_get_their_turn)
 {
     struct kv_store *store = filled(10);
@@ -84,4 +107,5 @@ START_TEST(more_readers_than_slots_all_get_their_turn)
 END_TEST
 
 SUITE_MAIN("kv_read_ahead", each_value_is_loaded_once_before_the_reader_comes_to_it,
+           a_range_is_ready_once_its_own_batch_is_loaded,
            more_readers_than_slots_all_get_their_turn)

@@ -46,7 +46,7 @@ static void tear_down(void)
 static enum err pack(const struct cn_key *from, struct buf **ret_rows, struct cn_key *ret_next)
 {
     struct cn_key end = cn_key_chain(CHAIN + 1);
-    return cn_sync_pack(core, CN_FAMILY_CHUNKS, cn_key_slice(from), cn_key_slice(&end), ret_rows,
+    return cn_sync_pack(core, CN_FAMILY_CHUNKS, cn_key_slice(from), cn_key_slice(&end), 0, ret_rows,
                         ret_next);
 }
 

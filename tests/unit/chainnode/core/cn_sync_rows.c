@@ -51,7 +51,7 @@ static unsigned pack_all(uint32_t chain, unsigned *ret_rows)
         struct buf *rows;
         struct cn_key next;
         ck_assert_int_eq(cn_sync_pack(core, CN_FAMILY_CHUNKS, cn_key_slice(&from),
-                                      cn_key_slice(&end), &rows, &next),
+                                      cn_key_slice(&end), 0, &rows, &next),
                          ERR_OK);
         ck_assert_uint_le(rows->length, BOUND_FRAME_PAYLOAD_BYTES);
         is_done = next.length == 0;
@@ -133,9 +133,9 @@ START_TEST(malformed_ranges_are_refused)
     struct cn_key to = cn_key_chain(4);
     struct buf *rows;
     struct cn_key next;
-    ck_assert_int_eq(
-        cn_sync_pack(core, CN_FAMILY_CHUNKS, cn_key_slice(&from), cn_key_slice(&to), &rows, &next),
-        ERR_OK);
+    ck_assert_int_eq(cn_sync_pack(core, CN_FAMILY_CHUNKS, cn_key_slice(&from), cn_key_slice(&to), 0,
+                                  &rows, &next),
+                     ERR_OK);
     struct wire_sync_items good = {.chain = 3,
                                    .family = CN_FAMILY_CHUNKS,
                                    .from = cn_key_slice(&from),
