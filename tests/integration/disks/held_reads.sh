@@ -27,7 +27,8 @@ until_true 30 "the feature level is on" "$catena" admin set repair-rate 0
 healthy
 head -c 20000 /dev/urandom >"$work/value"
 for bucket in near far wide; do "$catena" mb "$bucket" >/dev/null || die "mb"; done
-for key in near/cached near/cold-{1..8}; do "$catena" put "$work/value" "$key" >/dev/null || die "put"; done
+# Reads that share a block take turns (D233), so another value lies between any two.
+for key in near/cached near/cold-{1..8}{-before,}; do "$catena" put "$work/value" "$key" >/dev/null || die "put"; done
 # The middle one of these records is in a block that nothing else reads.
 "$bin/catena-bench" --bucket far --only put --once --size 100 --keys 1000 &>/dev/null || die "small puts"
 "$bin/catena-bench" --bucket wide --only put --once --size 100 --keys 1000 &>/dev/null || die "small puts"
