@@ -211,6 +211,18 @@ static void dispatch(struct server *server, const struct server_event *event)
     }
 }
 
+/* A start replays the log in one step, and needs over 5 kB for each entry. */
+static void shrink_queues(struct server *server)
+{
+    enum { KEPT_MAX = 256 };
+    if (server->queue_capacity <= KEPT_MAX)
+        return;
+    raft_effects_release(&server->raft_effects);
+    mem_free(server->queue);
+    server->queue = NULL;
+    server->queue_capacity = 0;
+}
+
 void server_step(struct server *server, const struct server_event *event,
                  struct server_effects *effects)
 {
@@ -233,6 +245,7 @@ void server_step(struct server *server, const struct server_event *event,
         server_route(server);
     }
     POST(server->queue_count == 0);
+    shrink_queues(server);
     server->effects = NULL;
 }
 

@@ -68,6 +68,23 @@ START_TEST(three_masters_elect_one_leader_and_connect)
 }
 END_TEST
 
+START_TEST(the_replay_of_a_long_log_leaves_no_memory_behind)
+{
+    enum { ENTRIES = 600 };
+    uint32_t leader = masters_wait_leader(masters);
+    uint64_t conn = masters_client(masters, leader);
+    for (unsigned i = 0; i < ENTRIES; i++)
+        ck_assert_int_eq(ask(leader, conn, WIRE_ADMIN_SESSION_OPEN, 0, NULL, NULL), ERR_OK);
+    uint32_t id = follower_of(leader);
+    masters_crash(masters, id);
+    masters_start(masters, id);
+    masters_run(masters, 2000000);
+    const struct server *server = masters_get(masters, id)->server;
+    ck_assert_uint_ge(cm_core_state(server->core)->applied, ENTRIES);
+    ck_assert_uint_lt(server->queue_capacity + server->raft_effects.capacity, ENTRIES);
+}
+END_TEST
+
 /* R55 */
 START_TEST(the_median_of_the_clocks_is_known_as_far_as_they_are_heard)
 {
@@ -770,6 +787,7 @@ int main(void)
     tcase_add_test(tcase, one_master_that_holds_the_level_back_is_enough);
     tcase_add_loop_test(tcase, a_late_hello_does_not_decide_the_level, 0, 2);
     tcase_add_test(tcase, one_master_alone_serves);
+    tcase_add_test(tcase, the_replay_of_a_long_log_leaves_no_memory_behind);
     suite_add_tcase(suite, tcase);
     SRunner *runner = srunner_create(suite);
     srunner_run_all(runner, CK_NORMAL);
