@@ -101,6 +101,17 @@ static bool have_ended(struct world *world)
     return true;
 }
 
+/* R11: if a chain has forgotten the client's session, the outcome of a write that loses its first
+ * answer is unknown. Small tables of sessions make that a second fault, which a first write ends.
+ */
+static bool have_sessions(struct world *world)
+{
+    for (uint32_t i = 0; i < SIM_CHAINS_MAX && world->options.sessions_max != 0; i++)
+        if (failover.probes[i].is_running && failover.probes[i].answers == 0)
+            return false;
+    return true;
+}
+
 static void name_keys(const struct cm_state *state)
 {
     uint64_t bucket = cm_state_bucket(state, slice_of_text(bucket_name))->id;
@@ -159,7 +170,10 @@ uint64_t verify_failover(struct world *world)
         name_keys(verify_leader_state(world));
         ask_all(world, WATCH_US + PAUSE_US);
         world_run_until(world, world->now_us + world_draw(world, 1, PAUSE_US));
-        kill_one(world);
+        if (wait_until(world, have_sessions, DEADLINE_US))
+            kill_one(world);
+        else
+            world_fail(world, "a healed cluster answers no put");
     }
     if (!failover.has_bucket || !wait_until(world, have_ended, DEADLINE_US))
         world_fail(world, "a request never ends around a single failover");
