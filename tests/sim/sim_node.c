@@ -312,20 +312,24 @@ static void note_alarm(void *process, const char *line)
     losses_judge_alarm(process, line);
 }
 
-static struct world *slow_world;
+/* Slow reads begin and end with the other faults. */
+static bool is_slow_once_in(uint64_t of)
+{
+    return faults.world != NULL && !faults.is_over && world_once_in(faults.world, of);
+}
 
 /* D269: now and then a read takes so long that its message has to end. */
 static uint64_t clock_of_slow_reads(void)
 {
     static uint64_t now_us;
-    return now_us += world_once_in(slow_world, 40) ? 20000 : 0;
+    return now_us += is_slow_once_in(40) ? 20000 : 0;
 }
 
 static bool is_read_ahead(void *context, uint64_t stream, unsigned family, struct slice from,
                           struct slice to, struct slice end)
 {
-    (void)stream, (void)family, (void)from, (void)to, (void)end;
-    return !world_once_in(context, 4);
+    (void)context, (void)stream, (void)family, (void)from, (void)to, (void)end;
+    return !is_slow_once_in(4);
 }
 
 static void node_start(struct sim_process *process)
@@ -386,9 +390,8 @@ static void node_start(struct sim_process *process)
         .on_resync = {.call = joiners_note_resync, .context = process},
     };
     if (world->options.seed % 37 >= 33) {
-        slow_world = world;
         options.clock_us = clock_of_slow_reads;
-        options.read_ahead = (struct cn_read_ahead){.is_ready = is_read_ahead, .context = world};
+        options.read_ahead.is_ready = is_read_ahead;
     }
     node->has_met_corruption = false;
     options.folders = kv_memory_folders(disk_store(node->disk), &options.folders_count);
