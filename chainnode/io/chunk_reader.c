@@ -57,7 +57,7 @@ static void count(struct chunk_reader *reader, enum err err, size_t bytes)
         reader->stats.served++;
     else if (err == ERR_UPLOAD_GONE)
         reader->stats.missing++;
-    else
+    else if (err != ERR_SHORTAGE)
         reader->stats.corrupt++;
     reader->stats.bytes += bytes;
     (void)pthread_mutex_unlock(&reader->mutex);
@@ -134,7 +134,7 @@ static void serve(struct chunk_reader *reader, uint32_t thread, const struct req
     }
     count(reader, err, err == ERR_OK ? answer.message.payload->length : 0);
     if (err != ERR_OK) {
-        if (err == ERR_UPLOAD_GONE ||
+        if (err == ERR_UPLOAD_GONE || err == ERR_SHORTAGE ||
             !options->corrupt(options->context, request->conn, &request->get, err))
             refuse(reader, request, err);
         return;

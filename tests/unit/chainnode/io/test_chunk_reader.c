@@ -325,6 +325,16 @@ START_TEST(a_read_error_is_told_and_counted)
 }
 END_TEST
 
+START_TEST(a_lack_of_descriptors_is_no_corruption)
+{
+    fake.get_err = ERR_SHORTAGE;
+    ck_assert(ask(9, 42, CHAIN, 3));
+    assert_refused(42, ERR_SHORTAGE);
+    ck_assert_uint_eq(fake.corrupt_count, 0);
+    ck_assert_uint_eq(chunk_reader_stats(reader).corrupt, 0);
+}
+END_TEST
+
 /* The only thread is inside the read of request 1, and four more may wait. */
 static void hold_a_read(void)
 {
@@ -404,6 +414,7 @@ int main(void)
     tcase_add_test(tcase, a_missing_chunk_is_gone);
     tcase_add_test(tcase, another_chain_has_other_chunks);
     tcase_add_test(tcase, a_read_error_is_told_and_counted);
+    tcase_add_test(tcase, a_lack_of_descriptors_is_no_corruption);
     tcase_add_test(tcase, the_queue_is_bounded);
     tcase_add_test(tcase, a_request_that_has_waited_too_long_is_refused_unread);
     tcase_add_test(tcase, requests_of_a_closed_connection_are_not_read);
