@@ -5,6 +5,7 @@
 #include "chainnode/core/format/rows_codec.h"
 #include "chainnode/core/state/effects.h"
 #include "chainnode/core/state/entry.h"
+#include "chainnode/core/state/state.h"
 
 static struct cn_session *session_new(struct cn_chain *chain, uint64_t id)
 {
@@ -173,9 +174,9 @@ void cn_session_apply(struct cn_core *core, struct cn_chain *chain, const struct
         uint64_t end = update->seq_floor <= state->max_seq ? update->seq_floor : state->max_seq + 1;
         delete_outcomes(chain, session->id, state->floor, end, batch);
     }
-    /* A copy may have brought outcomes that are newer than the session's row. */
-    bool is_new = state->exists && update->seq > state->max_seq &&
-                  update->origin.lsn > chain->content.copied_lsn;
+    /* A resync may bring the outcome of any entry that a joiner gets, even beyond copied_lsn. */
+    bool is_new = state->exists && update->seq > state->max_seq && cn_is_serving(chain) &&
+                  update->origin.lsn > u64_max(chain->inherited, chain->content.copied_lsn);
     raise(state, update);
     cn_session_row_put(batch, chain->id, session->id, state);
     if (update->seq >= state->floor)

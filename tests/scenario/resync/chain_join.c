@@ -1,6 +1,7 @@
 /* Joiners: empty and returned nodes, copy, handover, append (R21-R26). */
 #include <stdlib.h>
 
+#include "chainnode/core/format/rows_codec.h"
 #include "tests/scenario/chain/lib/chain_assert.h"
 #include "tests/scenario/chain/lib/world_multi.h"
 
@@ -531,6 +532,31 @@ START_TEST(a_joiner_that_lags_too_far_starts_its_copy_again)
 }
 END_TEST
 
+/* A range can end between a session's record and its outcomes, and the next one can show a write
+ * that was under way. The memory store aborts if that outcome is then put as a new key. */
+START_TEST(a_copied_outcome_may_be_newer_than_its_session_and_its_range)
+{
+    world_put_at(world, 1, 0, 40, 1, "key", "first", WIRE_CONDITION_NONE, none);
+    world_advance(world, 300000);
+    world_row_push(world, 0, "12", 3);
+    world_advance(world, 1000000);
+    ck_assert(world->rows[0].is_synced);
+    struct cn_key outcome = cn_key_outcome(0, 40, 2);
+    struct kv_batch *batch = kv_batch_new();
+    kv_batch_put(batch, CN_FAMILY_SESSIONS, cn_key_slice(&outcome), slice_of_text("copied"), NULL);
+    ck_assert_int_eq(kv_memory_apply(world->nodes[3].store, batch), ERR_OK);
+    kv_batch_free(batch);
+    bool is_applied_as_tail = _i == 1;
+    world->filter = is_applied_as_tail ? hides_commits : NULL;
+    world_put_at(world, 1, 0, 40, 2, "key", "second", WIRE_CONDITION_NONE, none);
+    world_advance(world, 1000000);
+    ck_assert_uint_eq(world_view(world, 3, 0).committed, is_applied_as_tail ? 1 : 2);
+    ck_assert(join_ends(3, "123"));
+    world->filter = NULL;
+    assert_all_equal(2, 3);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("chain_join");
@@ -554,6 +580,7 @@ int main(void)
     tcase_add_test(tests, what_pending_rows_name_is_not_purged_before_they_are_applied);
     tcase_add_test(tests, an_older_live_update_leaves_a_newer_copied_row_alone);
     tcase_add_test(tests, an_older_live_part_leaves_a_newer_copied_one_alone);
+    tcase_add_loop_test(tests, a_copied_outcome_may_be_newer_than_its_session_and_its_range, 0, 2);
     tcase_add_test(tests, positions_of_an_earlier_copy_count_for_nothing);
     tcase_add_test(tests, a_joiner_that_lags_too_far_starts_its_copy_again);
     suite_add_tcase(suite, tests);
