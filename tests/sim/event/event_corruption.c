@@ -62,10 +62,8 @@ static struct cn_key key_in(const struct piece *piece, uint32_t chain)
 
 enum copy { COPY_ABSENT, COPY_INTACT, COPY_CORRUPT, COPY_REPLACED };
 
-static enum copy copy_on(struct world *world, const struct piece *piece, uint32_t node,
-                         uint32_t chain)
+static enum copy copy_in(struct kv store, const struct piece *piece, uint32_t chain)
 {
-    struct kv store = kv_memory_interface(sim_node_store(world, node));
     struct cn_key key = key_in(piece, chain);
     struct buf *value = NULL;
     if (kv_get(&store, piece->family, cn_key_slice(&key), &value) != ERR_OK)
@@ -80,6 +78,21 @@ static enum copy copy_on(struct world *world, const struct piece *piece, uint32_
         copy = COPY_CORRUPT;
     buf_unref(value);
     return copy;
+}
+
+static enum copy copy_on(struct world *world, const struct piece *piece, uint32_t node,
+                         uint32_t chain)
+{
+    return copy_in(kv_memory_interface(sim_node_store(world, node)), piece, chain);
+}
+
+/* A power loss would undo the repair. */
+static bool is_unsynced_on(struct world *world, const struct piece *piece, uint32_t node,
+                           uint32_t chain)
+{
+    struct kv durable = kv_memory_interface_durable(sim_node_store(world, node));
+    return copy_on(world, piece, node, chain) == COPY_INTACT &&
+           copy_in(durable, piece, chain) != COPY_INTACT;
 }
 
 static uint32_t count_copies(struct world *world, const struct piece *piece,
@@ -454,8 +467,11 @@ bool corruption_can_spare(const struct sim_process *node)
                 copy_on(world, piece, node->id, c) == COPY_INTACT &&
                 may_be_named(world, piece, row);
             bool is_kept = !has_vanished && !is_bad_in(world, piece, row);
+            for (uint32_t at = 0; at < row->members_count && is_kept; at++)
+                is_kept = !is_unsynced_on(world, piece, row->members[at].node, c);
             for (uint32_t id = 1; id <= world->options.nodes && !is_kept; id++)
-                is_kept = id != node->id && can_keep(world, piece, state, c, id);
+                is_kept = id != node->id && can_keep(world, piece, state, c, id) &&
+                          !is_unsynced_on(world, piece, id, c);
             if (!is_kept)
                 return false;
         }
