@@ -290,10 +290,12 @@ END_TEST
 
 START_TEST(a_placeholder_does_not_replace_the_value_of_the_joining_replica)
 {
+    expect(world_put(world, 0, "c", "in its record"), ERR_OK);
+    settle();
     lose_the_last_a();
     world->filter = loses_fetches;
     world->are_resyncs_full = true;
-    struct cn_key key = cn_key_object(0, WORLD_BUCKET, slice_of_text("b"));
+    struct cn_key key = cn_key_object(0, WORLD_BUCKET, slice_of_text("c"));
     ck_assert(kv_memory_damage(world->nodes[2].store, CN_FAMILY_OBJECTS, cn_key_slice(&key)));
     world_restart(world, 2);
     push_map();
