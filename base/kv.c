@@ -32,6 +32,7 @@ void kv_batch_free(struct kv_batch *batch)
         batch->arena = next;
     }
     mem_free(batch->ops);
+    mem_free(batch->wanted);
     mem_free(batch);
 }
 
@@ -98,6 +99,12 @@ void kv_batch_note_growing(struct kv_batch *batch)
 {
     PRE(batch->count > 0 && batch->ops[batch->count - 1].payload != NULL);
     batch->ops[batch->count - 1].is_growing = true;
+}
+
+void kv_batch_want_value(struct kv_batch *batch, unsigned family, struct slice key)
+{
+    batch->wanted = mem_realloc(batch->wanted, (batch->wanted_count + 1) * sizeof *batch->wanted);
+    batch->wanted[batch->wanted_count++] = (struct kv_wanted){family, arena_copy(batch, key)};
 }
 
 void kv_batch_delete(struct kv_batch *batch, unsigned family, struct slice key)

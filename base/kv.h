@@ -237,6 +237,11 @@ struct kv_op {
     const uint8_t *heir_key; /* points into the batch's arena; NULL: the put has no heir */
 };
 
+struct kv_wanted {
+    unsigned family;
+    struct slice key; /* points into the batch's arena */
+};
+
 /* Filled by one core, handed over, read by one driver, freed by the driver. */
 struct kv_batch {
     struct kv_op *ops;
@@ -244,6 +249,8 @@ struct kv_batch {
     size_t capacity;
     size_t bytes; /* keys, values and payloads */
     struct kv_arena *arena;
+    struct kv_wanted *wanted; /* see kv_batch_want_value */
+    size_t wanted_count;
 };
 
 struct kv_batch *kv_batch_new(void);
@@ -261,6 +268,8 @@ void kv_batch_name_heir(struct kv_batch *batch, unsigned family, struct slice ke
 /* A hint about the put that was added last: its payload probably begins like that of a recent put
  * with this hint. A store may log only the bytes that differ, in a format of feature level 10. */
 void kv_batch_note_growing(struct kv_batch *batch);
+/* A hint: the key's value will be read once this batch is done. A driver may load it first. */
+void kv_batch_want_value(struct kv_batch *batch, unsigned family, struct slice key);
 void kv_batch_delete(struct kv_batch *batch, unsigned family, struct slice key);
 void kv_batch_single_delete(struct kv_batch *batch, unsigned family, struct slice key);
 void kv_batch_delete_range(struct kv_batch *batch, unsigned family, struct slice from,

@@ -91,6 +91,46 @@ static struct buf *load_batch(struct kv_read_ahead *ahead, unsigned family, stru
     return next;
 }
 
+static bool find_extent(struct kv_store *store, const struct kv_wanted *wanted,
+                        struct extent *ret_extent)
+{
+    struct kv_values_record found = {0};
+    struct buf *row = NULL;
+    bool is_found =
+        kv_values_reads(store->values, wanted->family) &&
+        kv_journal_get(store->journal, NULL, wanted->family, wanted->key, &row) == ERR_OK &&
+        row != NULL &&
+        kv_values_points(store->values, wanted->family, wanted->key, buf_slice(row), &found);
+    *ret_extent = (struct extent){found.pointer, found.log_key_length};
+    buf_unref(row);
+    return is_found;
+}
+
+void kv_read_ahead_wanted(struct kv_store *store, const struct kv_batch *const *batches,
+                          size_t count)
+{
+    size_t wanted = 0;
+    for (size_t i = 0; i < count; i++)
+        wanted += batches[i]->wanted_count;
+    if (wanted == 0)
+        return;
+    struct value_log *log = kv_values_log(store->values);
+    struct value_reader reader;
+    struct extent *extents = mem_calloc(wanted, sizeof *extents);
+    size_t found = 0;
+    value_log_enter(log, &reader);
+    for (size_t i = 0; i < count; i++)
+        for (size_t at = 0; at < batches[i]->wanted_count; at++)
+            found += find_extent(store, &batches[i]->wanted[at], &extents[found]) ? 1 : 0;
+    qsort(extents, found, sizeof *extents, compare_extents);
+    for (size_t i = 0; i < found; i++)
+        value_log_request_run(log, &extents[i].pointer, 1, extents[i].key_length);
+    for (size_t i = 0; i < found; i++)
+        value_log_prefetch(log, &extents[i].pointer, extents[i].key_length);
+    value_log_leave(log, &reader);
+    mem_free(extents);
+}
+
 static bool is_ready(const struct stream *stream, struct slice to)
 {
     return stream->next == NULL || stream->count >= 2 ||

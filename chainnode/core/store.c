@@ -65,7 +65,7 @@ static bool cn_has_writes(const struct cn_core *core, const struct cn_chain *cha
            (chain->role == CN_ROLE_JOINER && cn_target_has_range(core, chain));
 }
 
-static void write_pending(struct cn_chain *chain, struct kv_batch *batch)
+static void write_pending(struct cn_core *core, struct cn_chain *chain, struct kv_batch *batch)
 {
     while (chain->written < chain->applied.lsn) {
         const struct cn_entry *entry = cn_entry_at(chain, ++chain->written);
@@ -73,6 +73,8 @@ static void write_pending(struct cn_chain *chain, struct kv_batch *batch)
         if (cn_update_has(&entry->update, CN_CARRIES_CHUNK) && !PLANTED(R12_CHUNK_NOT_DURABLE))
             cn_chunk_write(entry, batch); /* in the same batch: R12 */
         cn_spill_write(entry, batch);
+        if (!origin_is_none(entry->update.cut))
+            cn_keep_prepare(core, chain, &entry->update, batch);
     }
 }
 
@@ -177,7 +179,7 @@ static bool write_chain(struct cn_core *core, struct cn_chain *chain, struct kv_
     }
     /* After what is older: an ABORT deletes the chunks of its upload, not those that a later STAGE
      * has put there again. */
-    write_pending(chain, batch);
+    write_pending(core, chain, batch);
     enum err err = cn_counts_write(core, chain, batch);
     if (err != ERR_OK)
         cn_unreadable(core, chain, true, err);

@@ -44,11 +44,41 @@ static bool comes_by_resync(struct cn_core *core, const struct cn_chain *chain,
     return exists;
 }
 
+static bool is_needed(const struct cn_object_state *before, bool is_last, struct origin cut)
+{
+    return before->exists && origin_compare(cn_needed_from(before, is_last), cut) < 0;
+}
+
+/* Releases the state. */
+static void want_value(const struct cn_chain *chain, const struct cn_update *update,
+                       struct cn_object_state *before, struct kv_batch *batch)
+{
+    if (is_needed(before, true, update->cut) && cn_object_state_lacks_value(before)) {
+        struct cn_key key = cn_state_key(chain, update->bucket, update->key, before);
+        kv_batch_want_value(batch, CN_FAMILY_OBJECTS, cn_key_slice(&key));
+    }
+    cn_object_state_release(before);
+}
+
+void cn_keep_prepare(struct cn_core *core, const struct cn_chain *chain,
+                     const struct cn_update *update, struct kv_batch *batch)
+{
+    struct cn_object_state before;
+    uint64_t limit = update->origin.lsn - 1;
+    if (cn_update_has(update, CN_CHANGES_KEY) &&
+        cn_object_state(core, chain, update->bucket, update->key, limit, &before) == ERR_OK)
+        want_value(chain, update, &before, batch);
+    if (cn_update_has_version(update) &&
+        cn_version_state(core, chain, update->bucket, update->key, wire_id_of(update->version_id),
+                         limit, &before) == ERR_OK)
+        want_value(chain, update, &before, batch);
+}
+
 bool cn_keep(struct cn_core *core, struct cn_chain *chain, const struct cn_update *update,
              const struct cn_key *key, struct cn_object_state *before, bool is_last,
              struct kv_batch *batch)
 {
-    if (!before->exists || origin_compare(cn_needed_from(before, is_last), update->cut) >= 0)
+    if (!is_needed(before, is_last, update->cut))
         return false;
     struct cn_key kept_key = cn_key_kept(cn_key_slice(key), update->origin);
     if (comes_by_resync(core, chain, update, &kept_key))

@@ -9,6 +9,11 @@
 
 #include "chainnode/core/chunks/structs.h"
 
+/* `update` has a cut, and `batch` writes it to the log. Names the values that cn_keep will read
+ * (D270). A corrupt record is left for cn_keep's caller to meet. */
+void cn_keep_prepare(struct cn_core *core, const struct cn_chain *chain,
+                     const struct cn_update *update, struct kv_batch *batch);
+
 /* `update` is being applied, and ends the record `before` of `key`. `is_last`: no other record
  * continues its value. True: the record is kept, and its chunks must not be released. */
 bool cn_keep(struct cn_core *core, struct cn_chain *chain, const struct cn_update *update,

@@ -1,6 +1,7 @@
 #include "chainnode/io/load/commit.h"
 
 #include "base/generic/u64.h"
+#include "base/store/kv_read_ahead.h"
 #include "base/store/kv_store.h"
 #include "base/store/store_writer.h"
 #include "base/system/clock.h"
@@ -60,9 +61,12 @@ enum err commit_write(struct node *node, struct commit_cost *cost,
     commit.begun_us = commit.chunks_us = clock_monotonic_us();
     enum err err = kv_store_write_growing(node->store, batches, count, grow_commit, &commit,
                                           ret_text, text_size);
-    if (err != ERR_OK || commit.chunk_bytes < FAMILIES_EXTERNAL_BYTES_MIN)
+    if (err != ERR_OK)
         return err;
-    commit_cost_note(cost, commit.chunk_bytes, clock_monotonic_us() - commit.begun_us);
-    atomic_store(&node->disk_wait_us, commit_cost_wait_us(cost, node->settings->pending_bytes));
+    if (commit.chunk_bytes >= FAMILIES_EXTERNAL_BYTES_MIN) {
+        commit_cost_note(cost, commit.chunk_bytes, clock_monotonic_us() - commit.begun_us);
+        atomic_store(&node->disk_wait_us, commit_cost_wait_us(cost, node->settings->pending_bytes));
+    }
+    kv_read_ahead_wanted(node->store, batches, commit.count);
     return ERR_OK;
 }

@@ -9,8 +9,8 @@
 
 struct node;
 
-/* Writes the writer's current group, which is `batches`, and updates `cost` and the node's disk
- * wait. Errors are those of kv_store_write_many. */
+/* Writes the writer's current group, which is `batches`, updates `cost` and the node's disk wait,
+ * and loads the values that the batches want. Errors are those of kv_store_write_many. */
 enum err commit_write(struct node *node, struct commit_cost *cost,
                       const struct kv_batch *const *batches, size_t count, char *ret_text,
                       size_t text_size);

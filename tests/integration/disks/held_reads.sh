@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # A node's store is on a simulated hard disk (tools/chaos/layer/layer_hard_disk.h) that holds every read. Cached GETs and
-# puts are answered meanwhile (R124), the hang is reported (R43), and GETs beyond the readers are refused (R125).
+# puts are answered meanwhile (R124), the hang is reported (R43), and GETs beyond the readers are refused (R125). Nor
+# does a GET wait while a write needs the value that it replaces for a snapshot (D270).
 #
 #   held_reads.sh BIN      (needs lib/catena/chaos-layer.so beside BIN)
 set -uo pipefail
@@ -26,9 +27,12 @@ start_node 1
 until_true 30 "the feature level is on" "$catena" admin set repair-rate 0
 healthy
 head -c 20000 /dev/urandom >"$work/value"
-for bucket in near far wide; do "$catena" mb "$bucket" >/dev/null || die "mb"; done
+for bucket in near far wide kept versioned; do "$catena" mb "$bucket" >/dev/null || die "mb"; done
 # Reads that share a block take turns (D233), so another value lies between any two.
 for key in near/cached near/cold-{1..8}{-before,}; do "$catena" put "$work/value" "$key" >/dev/null || die "put"; done
+"$catena" versioning versioned on >/dev/null || die "versioning"
+for key in kept/{before,a,between,b} versioned/{before,a,after}; do "$catena" put "$work/value" "$key" >/dev/null || die "put"; done
+for bucket in kept versioned; do "$catena" snapshot create "$bucket" old >/dev/null || die "snapshot"; done
 # The middle one of these records is in a block that nothing else reads.
 "$bin/catena-bench" --bucket far --only put --once --size 100 --keys 1000 &>/dev/null || die "small puts"
 "$bin/catena-bench" --bucket wide --only put --once --size 100 --keys 1000 &>/dev/null || die "small puts"
@@ -73,4 +77,20 @@ reads_back near/cached 10 || die "a cached get waits behind the others"
 hold 0
 for pid in "${waiting[@]}"; do wait "$pid" || complain "a get that waited has failed"; done
 healthy
+
+keeps_value() { # BUCKET KEY COMMAND...
+    local bucket=$1 key=$2 writer
+    shift 2
+    hold 1
+    "$catena" "$@" --timeout 60 "$bucket/$key" >/dev/null &
+    writer=$!
+    until_true 10 "the read of the old value of $bucket/$key is held" are_held 1
+    reads_back near/cached 10 || die "a cached get waits for $* $bucket/$key"
+    hold 0
+    wait "$writer" || complain "$* $bucket/$key has failed"
+    reads_back "$bucket@old/$key" 10 || complain "the snapshot lacks $bucket/$key"
+}
+keeps_value kept a put /dev/null
+keeps_value kept b rm
+keeps_value versioned a rm --versions
 stop node-1

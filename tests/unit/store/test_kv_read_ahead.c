@@ -14,6 +14,7 @@ enum { BATCH = 4096, BATCHES = 6, SPACING = 512, PER_BATCH = BATCH / SPACING, RE
 static atomic_uint loads;
 static atomic_uint allowed_loads = UINT_MAX;
 static atomic_uint steps_back;
+static unsigned early_requests; /* made before any load */
 
 /* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp): the linker's names */
 void __wrap_value_log_prefetch(struct value_log *log, const struct value_pointer *at,
@@ -31,6 +32,18 @@ void __wrap_value_log_prefetch(struct value_log *log, const struct value_pointer
     steps_back += position < last;
     last = position;
     loads++;
+}
+
+void __wrap_value_log_request_run(struct value_log *log, const struct value_pointer *pointers,
+                                  size_t count, size_t key_length);
+
+void __wrap_value_log_request_run(struct value_log *log, const struct value_pointer *pointers,
+                                  size_t count, size_t key_length)
+{
+    (void)log;
+    (void)pointers;
+    (void)key_length;
+    early_requests += loads == 0 ? (unsigned)count : 0;
 }
 /* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
 
@@ -106,6 +119,26 @@ START_TEST(more_readers_than_slots_all_get_their_turn)
 }
 END_TEST
 
+START_TEST(wanted_values_are_requested_together_and_loaded_in_the_order_of_the_log)
+{
+    char key[32];
+    struct kv_store *store = filled(BATCH);
+    struct kv_batch *batches[] = {kv_batch_new(), kv_batch_new()};
+    for (unsigned i = 0; i < PER_BATCH; i++)
+        kv_batch_want_value(batches[i % 2], CHUNKS, key_of(i * SPACING, key));
+    kv_batch_want_value(batches[0], CHUNKS, key_of(1, key));     /* in its record */
+    kv_batch_want_value(batches[0], CHUNKS, key_of(BATCH, key)); /* absent */
+    kv_read_ahead_wanted(store, (const struct kv_batch *const *)batches, 2);
+    ck_assert_uint_eq(early_requests, PER_BATCH);
+    ck_assert_uint_eq(loads, PER_BATCH);
+    ck_assert_uint_eq(steps_back, 0);
+    kv_batch_free(batches[0]);
+    kv_batch_free(batches[1]);
+    finish(NULL, store);
+}
+END_TEST
+
 SUITE_MAIN("kv_read_ahead", each_value_is_loaded_once_before_the_reader_comes_to_it,
            a_range_is_ready_once_its_own_batch_is_loaded,
-           more_readers_than_slots_all_get_their_turn)
+           more_readers_than_slots_all_get_their_turn,
+           wanted_values_are_requested_together_and_loaded_in_the_order_of_the_log)
