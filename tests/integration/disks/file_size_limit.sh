@@ -36,7 +36,7 @@ until_true 30 "that the gateway answers" curl -s --noproxy '*' --max-time 10 "ht
 all_alive
 
 unset CATENA_MASTERS
-HOME=$work "$catena" server --s3-listen off --admin-listen off --health-listen off --cluster-port "$(free_port)" --chains 1 \
+HOME=$work "$catena" server --s3-listen off --admin-listen off --health-listen off --cluster-port "$(free_ports 3)" --chains 1 \
     "$work/host" >/dev/null 2>>"$work/host.log" </dev/null &
 pid_of[host]=$!
 CATENA_SERVER=$work/host until_true 60 "that the server is ready" "$catena" health ready

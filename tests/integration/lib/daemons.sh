@@ -66,13 +66,17 @@ refused() {
 
 # One that nobody listens on, below those of `catena up` and of outgoing connections. A link claims it until this test
 # ends, so that no other test takes it before the daemon listens, or while that is down.
-free_port() {
-    local port
+free_port() { free_ports 1; }
+free_ports() { # COUNT: prints the first of so many in a row
+    local first port
     while :; do
-        port=$((10000 + SRANDOM % 2000))
-        (: <"/dev/tcp/127.0.0.1/$port") 2>/dev/null || ! ln -sT "$work" "$port_claims$port" 2>/dev/null || break
+        first=$((10000 + SRANDOM % (2001 - $1)))
+        for ((port = first; port < first + $1; port++)); do
+            ! (: <"/dev/tcp/127.0.0.1/$port") 2>/dev/null && ln -sT "$work" "$port_claims$port" 2>/dev/null || continue 2
+        done
+        break
     done
-    echo "$port"
+    echo "$first"
 }
 
 # start NAME COMMAND...: in the background, its words in $work/NAME.log; waits until DIR/ready is there.

@@ -10,7 +10,7 @@ put() { printf %s "$2" | must put - "data/$1"; }
 flip() { printf '\xa5\x5a' | dd of="$1" bs=1 seek="$2" conv=notrunc status=none; }
 damaged_copy() { rm -rf "$work/copy" "$work/out" && cp -a "$work/host" "$work/copy"; }
 
-HOME=$work "$catena" server --s3-listen off --admin-listen off --health-listen off --cluster-port "$(free_port)" --chains 4 \
+HOME=$work "$catena" server --s3-listen off --admin-listen off --health-listen off --cluster-port "$(free_ports 3)" --chains 4 \
     --buckets data "$work/host" >"$work/host.log" 2>&1 </dev/null &
 pid_of[host]=$!
 export CATENA_SERVER=$work/host
@@ -91,7 +91,8 @@ if mkfs.ext4 -q -b 4096 -d "$work/disk" "$work/image" 512M >/dev/null && rm -r "
     mounts+=("$work/disk")
     for directory in "" /host /host/node /host/node/store /host/node/store/{journal,values}; do
         umount "$work/disk"
-        cp --sparse=always "$work/image" "$work/bad-image"
+        # A new file: a mount namespace that another test has made meanwhile keeps the last one mounted, with its cache.
+        cp --sparse=always --remove-destination "$work/image" "$work/bad-image"
         dd if=/dev/zero of="$work/bad-image" bs=4096 count=1 conv=notrunc status=none \
             seek="$(debugfs -R "bmap $directory/. 0" "$work/image" 2>/dev/null)"
         mount -o loop,ro "$work/bad-image" "$work/disk" || die "mount"
