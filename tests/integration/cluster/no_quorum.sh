@@ -9,6 +9,8 @@ found 3
 start_node 1
 "$catena" admin init --chains 1 --replicas 1 >/dev/null || die "init"
 healthy
+"$catena" mb data >/dev/null || die "mb"
+"$catena" put /dev/null data/empty >/dev/null || die "put"
 for name in node-1 master-1 master-2 master-3; do kill_9 "$name"; done
 start_master 1
 
@@ -30,3 +32,4 @@ start_master 2
 start_master 3
 start_node 1
 healthy
+"$catena" stat data/empty >/dev/null || complain "the object is gone"
