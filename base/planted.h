@@ -198,6 +198,7 @@
     X(R66_CHUNKS_NOT_CHECKED, "R66", "chain", "a lost chunk counts as deleted") \
     X(R66_PURGE_MISSED, "R66", "chain", "a catch-up keeps purged chunks") \
     X(R66_SENT_ONCE, "R66", "chain", "a record that changes again is not sent again") \
+    X(R66_LOG_START_TAKEN, "R66", "chain", "a catch-up skips an entry that was not logged") \
     X(R66_DAMAGE_TRUSTED, "R66", "chain", "a corrupt replica catches up") \
     X(R66_DIGEST_IGNORED, "R66", "chain", "a replica of another history catches up") \
     X(R66_DOUBTS_FORGOTTEN, "R66", "chain", "a resumed catch-up keeps dropped chunks") \

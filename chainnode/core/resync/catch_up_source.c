@@ -299,6 +299,9 @@ static bool begin_list(const struct cn_core *core, const struct cn_chain *chain)
     struct cn_catch_up *run = chain->source.catch_up;
     struct cn_logged logged = {.keys = buf_slice(run->doubts)};
     if (run->lsn < run->round_end) {
+        /* A log that began again has a record of the last entry that it missed, without keys. */
+        if (run->lsn < CN_KEY_LOG(chain)->first && !PLANTED(R66_LOG_START_TAKEN))
+            return false;
         run->list = cn_key_log_read(core, chain, run->lsn + 1, &logged);
     } else {
         run->list = run->doubts;

@@ -319,6 +319,42 @@ START_TEST(an_overflow_of_the_log_leads_to_a_full_resync)
 }
 END_TEST
 
+static bool lose_acceptance(struct world *in, const struct world_message *sent, void *context)
+{
+    (void)in;
+    (void)context;
+    return sent->message.type != WIRE_SYNC_ACK || sent->message.u.sync_ack.sync == 0;
+}
+
+/* The new log's first record is that of the entry that did not fit, and lists no keys. */
+START_TEST(a_log_that_begins_again_during_a_catch_up_leads_to_a_full_resync)
+{
+    world->key_log_bytes_max = 2000;
+    leave(2, "13");
+    catch_up(2, "13");
+    leave(1, "32");
+    uint64_t upload = 2;
+    for (uint64_t entry_bytes = 0; resyncs_of(2).key_log_bytes + entry_bytes <= 2000; upload++) {
+        uint64_t before = resyncs_of(2).key_log_bytes;
+        expect(world_stage(world, 0, "new", upload, 0, long_value()), ERR_OK);
+        entry_bytes = resyncs_of(2).key_log_bytes - before;
+    }
+    leave(3, "2");
+    world->filter = lose_acceptance;
+    offer(3, "2");
+    ck_assert_uint_eq(resyncs_of(3).by_reason[WIRE_RESYNC_RETURNED], 1);
+    expect(world_stage(world, 0, "new", upload, 0, long_value()), ERR_OK);
+    ck_assert_uint_eq(resyncs_of(2).key_log_bytes, 0);
+    expect(world_publish(world, 0, "new", upload, 1, 1000, 1000), ERR_OK);
+    ck_assert_uint_gt(resyncs_of(2).key_log_bytes, 0);
+    world->filter = watch;
+    finish(3, "2");
+    ck_assert(has_chunk(3, upload));
+    ck_assert_uint_eq(resyncs_of(3).by_reason[WIRE_RESYNC_TOO_OLD], 1);
+    ck_assert(world_same_rows(world, 0, 2, 3));
+}
+END_TEST
+
 START_TEST(a_split_leads_to_a_full_resync)
 {
     leave(3, "12");
@@ -649,6 +685,7 @@ int main(void)
         a_second_catch_up_brings_no_purged_chunk_back_for_good,
         after_a_power_cut_each_replica_catches_up_from_the_one_before,
         an_overflow_of_the_log_leads_to_a_full_resync,
+        a_log_that_begins_again_during_a_catch_up_leads_to_a_full_resync,
         a_split_leads_to_a_full_resync,
         a_rolled_back_disk_gets_a_full_resync,
         pending_entries_of_another_history_are_not_replayed,
