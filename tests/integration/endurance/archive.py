@@ -79,10 +79,13 @@ class Filler(Client):
         self.shelves = shelves
 
     def waits_for_coding(self, shelf, host):
+        if shelf.bucket != "coded":
+            return False
         try:
-            return shelf.bucket == "coded" and len(shelf.keys(shelf.filled())) * shelf.size > host.status()["coding"]["coded_bytes"] + UNCODED_BYTES_MAX
+            coding = host.status()["coding"]  # null until a new leader has its figures
         except Failure as failure:
             raise Refused(str(failure)) from failure
+        return coding is None or len(shelf.keys(shelf.filled())) * shelf.size > coding["coded_bytes"] + UNCODED_BYTES_MAX
 
     def is_short(self, shelf):
         """Coding yields to clients, so the coded shelf takes only what is coded in the time for filling."""
