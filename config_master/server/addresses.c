@@ -8,7 +8,7 @@
 #include "config_master/server/internal.h"
 
 enum { TURN_US = 700000, PROBE_US = 1000000 };
-enum { CLAIMED, PROVEN, LOGGED, LISTED, OUR_FORMER, SOURCES };
+enum { CLAIMED, PROVEN, LOGGED, LISTED, VACATED, SOURCES = VACATED + BOUND_MASTERS };
 
 static const char *address_in(const struct raft_configuration *list, uint32_t id)
 {
@@ -53,17 +53,19 @@ static bool is_free(struct server *server, const char *address)
 static void choose(struct server *server, struct server_contact *contact,
                    const struct raft_configuration *logged, uint32_t from, const char *unless)
 {
-    const char *former = address_in(logged, server->options.raft.id);
-    bool has_moved =
-        server->options.address[0] != '\0' && strcmp(server->options.address, former) != 0;
-    const char *const sources[SOURCES] = {
+    const char *sources[SOURCES] = {
         [CLAIMED] = claim_of(server, contact->id),
         [PROVEN] = contact->proven,
         [LOGGED] = address_in(logged, contact->id),
         [LISTED] = address_in(&server->options.listed, contact->id),
-        /* Two masters that have swapped addresses would otherwise only dial themselves. */
-        [OUR_FORMER] = has_moved ? former : "",
     };
+    /* Masters may have swapped addresses, and one with an old log does not call a newer member. */
+    for (uint32_t i = 0; i < BOUND_MASTERS; i++) {
+        const struct raft_server *other = &logged->servers[i];
+        bool has_moved = i < logged->count && other->id != contact->id &&
+                         strcmp(server_address_of(server, other), other->address) != 0;
+        sources[VACATED + i] = has_moved ? other->address : "";
+    }
     contact->has_failed = false;
     for (uint32_t source = from % SOURCES, i = 0; i < SOURCES; i++, source = (source + 1) % SOURCES)
         if (strcmp(sources[source], unless) != 0 && is_free(server, sources[source])) {

@@ -171,7 +171,7 @@ START_TEST(the_address_of_a_linked_master_is_dialed_for_no_other)
     start("a", "b");
     calls(3, "b");
     answers(3, "b");
-    expect(2, "nowhere", "b");
+    expect(2, "c", "b");
     calls(2, "c");
     answers(2, "c");
     expect(2, "c", "c");
@@ -192,8 +192,39 @@ START_TEST(a_master_that_has_moved_looks_at_its_former_address)
 }
 END_TEST
 
+/* Master 2 has missed the addition of master 1, so it does not call. */
+START_TEST(a_master_is_looked_for_where_a_third_one_has_been)
+{
+    start("b", "");
+    calls(3, "a");
+    answers(3, "a");
+    fails(2);
+    pass_a_second();
+    expect(2, "c", "b");
+    answers(2, "c");
+    expect(2, "c", "c");
+    stop();
+}
+END_TEST
+
+START_TEST(the_address_of_a_master_that_has_not_moved_is_dialed_for_no_other)
+{
+    start("a", "");
+    for (int i = 0; i < 10; i++) {
+        fails(2);
+        fails(3);
+        pass_a_second();
+        expect(2, "b", "b");
+        expect(3, "c", "c");
+    }
+    stop();
+}
+END_TEST
+
 SUITE_MAIN("cm_addresses", a_claim_is_published_once_the_master_has_answered_there,
            a_wrong_claim_neither_ends_a_link_nor_is_published,
            a_name_that_stale_dns_has_lent_is_given_back,
            the_address_of_a_linked_master_is_dialed_for_no_other,
-           a_master_that_has_moved_looks_at_its_former_address)
+           a_master_that_has_moved_looks_at_its_former_address,
+           a_master_is_looked_for_where_a_third_one_has_been,
+           the_address_of_a_master_that_has_not_moved_is_dialed_for_no_other)
