@@ -8,6 +8,7 @@
 #include "chainnode/core/read/feed_cursor.h"
 #include "client/core/cl_feed.h"
 #include "config_master/core/state/cm_state.h"
+#include "tests/sim/check/check_transactions.h"
 #include "tests/sim/check/excuses.h"
 #include "tests/sim/deletion/orders.h"
 #include "tests/sim/event/events.h"
@@ -25,6 +26,8 @@ struct update {
     uint64_t returned_us;
     enum err outcome;
     struct origin version;
+    const struct txn *txn; /* NULL: it is no part of a transaction */
+    uint32_t txn_key;
     const struct watch *told_to; /* while that one is judged */
 };
 
@@ -122,6 +125,12 @@ struct update *changes_called(const struct cl_submit *submit)
                               .called_us = topic_world()->now_us};
     all.updates[key] = update;
     return update;
+}
+
+void changes_note_txn(struct update *update, const struct txn *txn, uint32_t key)
+{
+    update->txn = txn;
+    update->txn_key = key;
 }
 
 void changes_returned(struct update *update, const struct cl_result *result)
@@ -368,7 +377,8 @@ static bool is_owed(const struct watch *watch, uint32_t key, const struct update
     bool is_before_end = update->returned_us < watch->complete_us ||
                          (last != NULL && is_later(last->change.version, update->version));
     return update->outcome == ERR_OK && is_after_beginning && is_before_end &&
-           !may_be_given_up(watch, key, update);
+           !may_be_given_up(watch, key, update) &&
+           (update->txn == NULL || !txn_may_lose_share(update->txn, update->txn_key));
 }
 
 static void check_key(const struct watch *watch, uint32_t key)

@@ -334,8 +334,7 @@ static bool is_in_doubt(const struct txn *txn, uint32_t key)
                    txn->outcome == ERR_OK || is_restarted(txn, txn->return_at));
 }
 
-/* Only the loss of the commit record lets a chain discard its share while others keep theirs. */
-static bool may_lose_share(const struct txn *txn, uint32_t key)
+bool txn_may_lose_share(const struct txn *txn, uint32_t key)
 {
     return restarted_since(place_of_key(txn->home_key), txn->call_at) &&
            (excused(EXCUSE_RESTART_TRANSACTION, txn->outcome == ERR_OUTCOME_UNKNOWN) ||
@@ -369,7 +368,7 @@ static void add_serial_access(const struct access *access)
 {
     const struct txn *txn = access->txn;
     struct txn_value value = access->value;
-    if (access->is_write && may_lose_share(txn, access->key)) {
+    if (access->is_write && txn_may_lose_share(txn, access->key)) {
         serial_write_in_doubt(all.serial, access->id, serial_key(access));
         return;
     }

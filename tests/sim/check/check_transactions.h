@@ -55,6 +55,8 @@ struct txn_value txn_record_read(struct txn *txn, uint32_t key, const struct cl_
 /* A complete listing. A snapshot's shows one instant; any other, one instant for each key. */
 void txn_record_listing(struct txn *txn, struct slice bucket, const struct wire_list_item *items,
                         uint32_t count, bool is_snapshot);
+/* Only the loss of the commit record lets a chain discard its share while others keep theirs. */
+bool txn_may_lose_share(const struct txn *txn, uint32_t key);
 /* One of two runs under the same idempotency key has succeeded, and this is the other's result. */
 void txn_check_twin(const struct txn *txn, const struct txn_part *parts, uint32_t count,
                     const struct cl_result *other);

@@ -85,6 +85,8 @@ struct buf *topic_value(size_t bytes);
 void changes_begin(uint32_t watchers);
 /* NULL: it changes nothing that is watched. */
 struct update *changes_called(const struct cl_submit *submit);
+struct txn;
+void changes_note_txn(struct update *update, const struct txn *txn, uint32_t key);
 void changes_returned(struct update *update, const struct cl_result *result);
 void changes_read_all(void);
 void changes_check(void);

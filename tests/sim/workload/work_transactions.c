@@ -114,6 +114,7 @@ static void finish_write(struct teller *teller, const struct cl_result *whole)
         txn_record_part(teller->txn, &teller->parts[i], &result);
         if (teller->updates[i] != NULL) {
             result.err = whole->err;
+            changes_note_txn(teller->updates[i], teller->txn, teller->parts[i].key);
             tell_watchers(teller->updates[i], teller->parts[i].action, result);
         }
     }
