@@ -23,6 +23,7 @@ struct stream {
     unsigned family;
     struct buf *next; /* the first key that is not loaded; NULL: all are */
     struct buf *to;
+    struct kv_batch *wanted;   /* of a reader without a range, until the thread takes it */
     struct buf *ends[BATCHES]; /* of the loaded batches that the reader has not left yet */
     unsigned count;
     bool is_awaited;   /* the reader's last answer was to ask again */
@@ -40,7 +41,8 @@ struct kv_read_ahead {
 
     struct stoppable_thread thread; /* its mutex is for what follows */
     struct stream streams[STREAMS];
-    uint64_t clock; /* counts the calls of kv_read_ahead_is_ready */
+    uint64_t clock;   /* counts the readers' calls */
+    uint64_t loading; /* the reader whose wanted values the thread has taken; 0: none */
 };
 
 static int compare_extents(const void *a, const void *b)
@@ -75,6 +77,15 @@ static struct buf *list_batch(struct kv_read_ahead *ahead, unsigned family, stru
     return next;
 }
 
+/* One at a time, so that the disk's other work passes between them. */
+static void load_extents(struct kv_read_ahead *ahead, size_t count)
+{
+    struct value_log *log = kv_values_log(ahead->store->values);
+    qsort(ahead->extents, count, sizeof *ahead->extents, compare_extents);
+    for (size_t i = 0; i < count && !atomic_load(&ahead->thread.is_stopping); i++)
+        value_log_prefetch(log, &ahead->extents[i].pointer, ahead->extents[i].key_length);
+}
+
 /* Returns as list_batch. */
 static struct buf *load_batch(struct kv_read_ahead *ahead, unsigned family, struct slice from,
                               struct slice to)
@@ -84,9 +95,7 @@ static struct buf *load_batch(struct kv_read_ahead *ahead, unsigned family, stru
     size_t count = 0;
     value_log_enter(log, &reader);
     struct buf *next = list_batch(ahead, family, from, to, &count);
-    qsort(ahead->extents, count, sizeof *ahead->extents, compare_extents);
-    for (size_t i = 0; i < count && !atomic_load(&ahead->thread.is_stopping); i++)
-        value_log_prefetch(log, &ahead->extents[i].pointer, ahead->extents[i].key_length);
+    load_extents(ahead, count);
     value_log_leave(log, &reader);
     return next;
 }
@@ -131,6 +140,26 @@ void kv_read_ahead_wanted(struct kv_store *store, const struct kv_batch *const *
     mem_free(extents);
 }
 
+/* With the mutex, which it releases while it reads. */
+static void load_wanted(struct kv_read_ahead *ahead, struct stream *stream)
+{
+    struct value_log *log = kv_values_log(ahead->store->values);
+    struct kv_batch *batch = stream->wanted;
+    struct value_reader reader;
+    size_t count = 0;
+    stream->wanted = NULL;
+    ahead->loading = stream->id;
+    (void)pthread_mutex_unlock(&ahead->thread.mutex);
+    value_log_enter(log, &reader);
+    for (size_t i = 0; i < batch->wanted_count && i < BATCH_RECORDS; i++)
+        count += find_extent(ahead->store, &batch->wanted[i], &ahead->extents[count]) ? 1 : 0;
+    load_extents(ahead, count);
+    value_log_leave(log, &reader);
+    kv_batch_free(batch);
+    (void)pthread_mutex_lock(&ahead->thread.mutex);
+    ahead->loading = 0;
+}
+
 static bool is_ready(const struct stream *stream, struct slice to)
 {
     return stream->next == NULL || stream->count >= 2 ||
@@ -143,7 +172,8 @@ static struct stream *neediest(struct kv_read_ahead *ahead, size_t first)
     struct stream *best = NULL;
     for (size_t i = 0; i < STREAMS; i++) {
         struct stream *stream = &ahead->streams[(first + i) % STREAMS];
-        if (stream->next != NULL && stream->count < (best == NULL ? BATCHES : best->count))
+        if ((stream->next != NULL || stream->wanted != NULL) &&
+            stream->count < (best == NULL ? BATCHES : best->count))
             best = stream;
     }
     return best;
@@ -182,7 +212,7 @@ static void *run(void *argument)
             continue;
         }
         first = (size_t)(stream - ahead->streams) + 1;
-        extend(ahead, stream);
+        (stream->wanted != NULL ? load_wanted : extend)(ahead, stream);
     }
     (void)pthread_mutex_unlock(&ahead->thread.mutex);
     return NULL;
@@ -194,6 +224,7 @@ static void stream_release(struct stream *stream)
         buf_unref(stream->ends[i]);
     buf_unref(stream->next);
     buf_unref(stream->to);
+    kv_batch_free(stream->wanted);
     *stream = (struct stream){0};
 }
 
@@ -243,6 +274,29 @@ bool kv_read_ahead_is_ready(struct kv_read_ahead *ahead, uint64_t id, unsigned f
         stream->is_awaited = !is_loaded;
         if (stream->next != NULL && stream->count < BATCHES)
             (void)pthread_cond_signal(&ahead->thread.changed);
+    }
+    (void)pthread_mutex_unlock(&ahead->thread.mutex);
+    return is_loaded;
+}
+
+bool kv_read_ahead_has_values(struct kv_read_ahead *ahead, uint64_t id, struct kv_batch *wanted)
+{
+    PRE(id != 0);
+    (void)pthread_mutex_lock(&ahead->thread.mutex);
+    struct stream *stream = slot_of(ahead, id);
+    bool is_loaded = true;
+    ahead->clock++;
+    if (stream != NULL && wanted != NULL) {
+        stream_release(stream);
+        *stream = (struct stream){.id = id, .wanted = wanted};
+        (void)pthread_cond_signal(&ahead->thread.changed);
+    } else {
+        kv_batch_free(wanted);
+    }
+    if (stream != NULL && stream->id == id) {
+        is_loaded = stream->wanted == NULL && ahead->loading != id;
+        stream->asked_at = ahead->clock;
+        stream->is_awaited = !is_loaded;
     }
     (void)pthread_mutex_unlock(&ahead->thread.mutex);
     return is_loaded;

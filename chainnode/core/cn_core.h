@@ -89,6 +89,8 @@ struct cn_options {
          * The resync `stream` will go on until `end`. It never blocks. NULL: it always can. */
         bool (*is_ready)(void *context, uint64_t stream, unsigned family, struct slice from,
                          struct slice to, struct slice end);
+        /* The same for the values that a batch wants. It takes the batch; NULL asks again. */
+        bool (*has_values)(void *context, uint64_t stream, struct kv_batch *wanted);
         void *context;
     } read_ahead;
     /* If not NULL: a monotonic clock that also advances during a step. It only limits how long the

@@ -262,6 +262,12 @@ static bool is_read_ahead(void *context, uint64_t stream, unsigned family, struc
     return kv_read_ahead_is_ready(worker->read_ahead, stream, family, from, to, end);
 }
 
+static bool has_values(void *context, uint64_t stream, struct kv_batch *wanted)
+{
+    struct worker *worker = context;
+    return kv_read_ahead_has_values(worker->read_ahead, stream, wanted);
+}
+
 static uint64_t users_bytes(void *context)
 {
     struct worker *worker = context;
@@ -465,7 +471,7 @@ static enum err start_core(struct worker *worker)
         .purge_grace_us = settings->purge_grace_us,
         .pending_bytes_max = settings->pending_bytes,
         .has_lost_values = worker->has_lost_values,
-        .read_ahead = {.is_ready = is_read_ahead, .context = worker},
+        .read_ahead = {.is_ready = is_read_ahead, .has_values = has_values, .context = worker},
         .clock_us = clock_monotonic_us,
         .has_unconfirmed_failures = failed_reads_are_unconfirmed,
     };

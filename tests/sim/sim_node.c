@@ -332,6 +332,13 @@ static bool is_read_ahead(void *context, uint64_t stream, unsigned family, struc
     return !is_slow_once_in(4);
 }
 
+static bool has_values(void *context, uint64_t stream, struct kv_batch *wanted)
+{
+    (void)context, (void)stream;
+    kv_batch_free(wanted);
+    return wanted == NULL && !is_slow_once_in(4);
+}
+
 static void node_start(struct sim_process *process)
 {
     struct sim_node *node = process->self;
@@ -392,6 +399,7 @@ static void node_start(struct sim_process *process)
     if (world->options.seed % 37 >= 33) {
         options.clock_us = clock_of_slow_reads;
         options.read_ahead.is_ready = is_read_ahead;
+        options.read_ahead.has_values = has_values;
     }
     node->has_met_corruption = false;
     options.folders = kv_memory_folders(disk_store(node->disk), &options.folders_count);

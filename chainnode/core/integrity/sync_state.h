@@ -12,10 +12,12 @@ struct cn_catch_up {
     struct cn_key range_to;    /* empty: there is none */
     struct cn_key purge;       /* not empty: this PURGE record is deleted after the range */
     unsigned range_family;
-    uint32_t reads;     /* for the current message */
-    struct buf *list;   /* the log record or the doubts that are being packed, or NULL */
-    struct buf *doubts; /* NULL once they are begun */
-    uint64_t lsn;       /* entries up to here are packed */
+    uint32_t reads;      /* for the current message */
+    struct buf *list;    /* the log record or the doubts that are being packed, or NULL */
+    struct buf *doubts;  /* NULL once they are begun */
+    uint64_t lsn;        /* entries up to here are packed */
+    uint64_t wanted_lsn; /* the values of entries up to here have been read ahead */
+    bool is_slow;        /* the last message ended early, at an entry beyond those */
     uint64_t round_end;
     uint64_t round_entries;
     uint32_t rounds;

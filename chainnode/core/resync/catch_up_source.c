@@ -1,6 +1,7 @@
 #include "chainnode/core/resync/catch_up_source.h"
 
 #include "base/bytes.h"
+#include "base/generic/u64.h"
 #include "base/hash.h"
 #include "chainnode/core/chunks/attempts.h"
 #include "chainnode/core/chunks/references.h"
@@ -20,6 +21,7 @@ enum {
     CHUNKS_CHECKED = 1024, /* per upload: its last ones */
     SENT_KEYS_MAX = 65536, /* remembered in one round */
     SLOW_ROUNDS_MAX = 16,  /* rounds that were no shorter than the one before */
+    WANTED_ENTRIES = 128,  /* read ahead at a time: the node's other resyncs wait for them */
     ITEM_HEADER_BYTES = 10,
 };
 
@@ -336,6 +338,26 @@ static enum wire_resync_reason step(struct cn_core *core, struct cn_chain *chain
     return is_intact ? WIRE_RESYNC_RETURNED : WIRE_RESYNC_SOURCE;
 }
 
+struct kv_batch *cn_catch_up_wanted(const struct cn_core *core, const struct cn_chain *chain)
+{
+    struct cn_catch_up *run = chain->source.catch_up;
+    if (!run->is_slow)
+        return NULL;
+    struct kv_batch *batch = kv_batch_new();
+    run->is_slow = false;
+    run->wanted_lsn = u64_min(run->lsn + WANTED_ENTRIES, chain->settled.lsn);
+    for (uint64_t lsn = run->lsn + 1; lsn <= run->wanted_lsn; lsn++) {
+        struct cn_logged logged = {0};
+        struct buf *record = cn_key_log_read(core, chain, lsn, &logged);
+        struct cn_key_reader keys = {.chain = chain->id, .rest = logged.keys};
+        while (cn_key_list_next(&keys))
+            if (keys.family != CN_FAMILY_SESSIONS)
+                kv_batch_want_value(batch, keys.family, cn_key_slice(&keys.key));
+        buf_unref(record);
+    }
+    return batch;
+}
+
 enum wire_resync_reason cn_catch_up_pack(struct cn_core *core, struct cn_chain *chain,
                                          uint64_t until_us, struct buf **ret_changes,
                                          bool *ret_is_last)
@@ -356,8 +378,10 @@ enum wire_resync_reason cn_catch_up_pack(struct cn_core *core, struct cn_chain *
         enum wire_resync_reason reason = step(core, chain);
         if (reason != WIRE_RESYNC_RETURNED)
             return reason;
-        if (cn_sync_is_late(core, until_us))
+        if (cn_sync_is_late(core, until_us)) {
+            run->is_slow = run->lsn >= run->wanted_lsn;
             break;
+        }
     }
     *ret_changes = take_items(run);
     *ret_is_last = run->length == 0 && is_at_round_end(run) && run->lsn == chain->settled.lsn;

@@ -20,6 +20,8 @@ enum wire_resync_reason cn_catch_up_choose(const struct cn_core *core, const str
 
 /* Starts after `source.base`. `doubts` is the joining replica's key list, or NULL. */
 void cn_catch_up_open(struct cn_chain *chain, struct buf *doubts);
+/* After a slow read: a batch that wants the values of the next entries. Otherwise NULL. */
+struct kv_batch *cn_catch_up_wanted(const struct cn_core *core, const struct cn_chain *chain);
 /* Packs the payload of the next message. All applied entries must be settled. Returns
  * WIRE_RESYNC_RETURNED, or the reason to give up; there is no payload then. */
 enum wire_resync_reason cn_catch_up_pack(struct cn_core *core, struct cn_chain *chain,

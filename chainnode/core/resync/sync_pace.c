@@ -139,6 +139,24 @@ bool cn_pace_is_read_ahead(const struct cn_core *core, const struct cn_chain *ch
            ahead->is_ready(ahead->context, stream, family, from, to, cn_key_slice(&end));
 }
 
+static bool poll_later(struct cn_core *core, struct cn_source *source)
+{
+    source->resume_us = core->now_us + READ_AHEAD_POLL_US;
+    wake_at(core, source->resume_us);
+    return false;
+}
+
+bool cn_pace_has_values(struct cn_core *core, struct cn_chain *chain, struct kv_batch *wanted)
+{
+    const struct cn_read_ahead *ahead = &core->options.read_ahead;
+    if (ahead->has_values == NULL) {
+        kv_batch_free(wanted);
+        return true;
+    }
+    return ahead->has_values(ahead->context, chain->source.sync, wanted) ||
+           poll_later(core, &chain->source);
+}
+
 bool cn_pace_allows(struct cn_core *core, struct cn_chain *chain, unsigned family,
                     struct slice from, struct slice to)
 {
@@ -149,11 +167,7 @@ bool cn_pace_allows(struct cn_core *core, struct cn_chain *chain, unsigned famil
     if (inventory != NULL && inventory->fingerprints.count > 0)
         return true; /* the values that it lists are not read */
     uint64_t stream = source->sync + (inventory != NULL ? inventory->number << 32 : 0);
-    if (cn_pace_is_read_ahead(core, chain, stream, family, from, to))
-        return true;
-    source->resume_us = core->now_us + READ_AHEAD_POLL_US;
-    wake_at(core, source->resume_us);
-    return false;
+    return cn_pace_is_read_ahead(core, chain, stream, family, from, to) || poll_later(core, source);
 }
 
 void cn_pace_sent(struct cn_core *core, struct cn_chain *chain, uint64_t bytes)

@@ -8,6 +8,7 @@
  * - While it serves clients and its links are full, all its resyncs together, catch-ups included,
  *   add no range once 1.5 MiB are in flight, and rest between ranges (R118).
  * - A range whose values the joiner lacks waits until the driver has read them ahead.
+ * - So does a catch-up, once one of its reads has been slow.
  * - A read that waits for the disk anyway ends after 20 ms, with a shorter message. Then the
  *   clients are served, and the node's other resyncs get their turn (D269). */
 #ifndef CATENA_CHAINNODE_CORE_SYNC_PACE_H
@@ -33,6 +34,8 @@ bool cn_pace_yields(struct cn_core *core, struct cn_chain *chain);
 /* As cn_read_ahead, for a stream that goes on to the end of the chain. */
 bool cn_pace_is_read_ahead(const struct cn_core *core, const struct cn_chain *chain,
                            uint64_t stream, unsigned family, struct slice from, struct slice to);
+/* As cn_read_ahead. If not, the chain is touched when it should ask again. */
+bool cn_pace_has_values(struct cn_core *core, struct cn_chain *chain, struct kv_batch *wanted);
 /* Whether the range [from, to) may be read now. If not, the chain is touched when it should ask
  * again. */
 bool cn_pace_allows(struct cn_core *core, struct cn_chain *chain, unsigned family,

@@ -457,7 +457,8 @@ static bool send_changes(struct cn_core *core, struct cn_chain *chain)
 {
     struct cn_source *source = &chain->source;
     struct buf *changes;
-    if (cn_pace_yields(core, chain))
+    if (cn_pace_yields(core, chain) ||
+        !cn_pace_has_values(core, chain, cn_catch_up_wanted(core, chain)))
         return false;
     uint64_t until_us = cn_pace_begin_read(core);
     enum wire_resync_reason reason =

@@ -230,22 +230,27 @@ END_TEST
 enum { SEEK_US = 8000, SLICE_US = 20000 };
 static uint64_t disk_us;
 
-/* The source looks at the clock once for each record. */
+/* The source looks at the clock once for each record, and a catch-up five times for each put. */
 static uint64_t seek(void)
 {
     return disk_us += SEEK_US;
 }
 
-/* The source is held up only briefly, and its chains take turns. */
-static void resync_with_slow_reads(bool is_catch_up)
+/* Node 2 lacks 200 small objects of each chain, and begins to join. */
+static struct world *with_small_objects(bool is_catch_up, uint64_t (*clock_us)(void),
+                                        struct cn_read_ahead read_ahead)
 {
     char key[16];
     struct world *world = filled(0);
     if (is_catch_up) {
         join_all(world);
         world_advance(world, 500000);
+        for (uint32_t chain = 0; chain < CHAINS; chain++)
+            world_row_push(world, chain, "12", 0);
+        world_advance(world, 500000);
     }
-    world->clock_us = seek;
+    world->clock_us = clock_us;
+    world->read_ahead = read_ahead;
     world_crash(world, 1, SIZE_MAX);
     world_start(world, 1);
     world_advance(world, 300000);
@@ -259,15 +264,30 @@ static void resync_with_slow_reads(bool is_catch_up)
         newest_range[chain] = 0;
     }
     join_all(world);
+    return world;
+}
+
+static uint64_t catch_ups(const struct world *world)
+{
+    struct cn_resyncs resyncs;
+    cn_core_resyncs(world->nodes[2].core, &resyncs);
+    return resyncs.by_reason[WIRE_RESYNC_RETURNED];
+}
+
+/* The source is held up only briefly, and its chains take turns. */
+static void resync_with_slow_reads(bool is_catch_up)
+{
+    struct world *world = with_small_objects(is_catch_up, seek, (struct cn_read_ahead){0});
     for (unsigned step = 0; !world->rows[0].is_synced && !world->rows[1].is_synced; step++) {
         uint64_t before_us = disk_us;
-        ck_assert_uint_lt(step, 20000);
+        ck_assert_uint_lt(step, is_catch_up ? 40000 : 20000);
         world_advance(world, 1000);
         ck_assert_uint_le(disk_us - before_us, 4ULL * SLICE_US);
     }
     ck_assert_uint_gt(u64_min(newest_range[0], newest_range[1]), 40);
     world_advance(world, 5000000);
     expect_synced(world);
+    ck_assert_uint_eq(catch_ups(world), is_catch_up ? CHAINS : 0);
     world_free(world);
 }
 
@@ -283,10 +303,66 @@ START_TEST(slow_reads_shorten_the_messages_of_a_catch_up)
 }
 END_TEST
 
+static unsigned wanted_objects;
+static bool are_values_loaded;
+
+static bool has_values(void *context, uint64_t stream, struct kv_batch *wanted)
+{
+    (void)context;
+    (void)stream;
+    for (size_t i = 0; wanted != NULL && i < wanted->wanted_count; i++)
+        wanted_objects += wanted->wanted[i].family == CN_FAMILY_OBJECTS ? 1U : 0U;
+    kv_batch_free(wanted);
+    return wanted_objects == 0 || are_values_loaded;
+}
+
+START_TEST(after_a_slow_read_a_catch_up_waits_until_its_values_are_read_ahead)
+{
+    wanted_objects = 0;
+    are_values_loaded = false;
+    struct world *world =
+        with_small_objects(true, seek, (struct cn_read_ahead){.has_values = has_values});
+    world_advance(world, 2000000);
+    ck_assert_uint_le(u64_max(newest_range[0], newest_range[1]), 1);
+    uint64_t put = world_put(world, 0, "meanwhile", "value");
+    world_run(world);
+    assert_outcome(world, put, ERR_OK);
+    are_values_loaded = true;
+    for (unsigned i = 0; i < 100 && !(world->rows[0].is_synced && world->rows[1].is_synced); i++)
+        world_advance(world, 1000000);
+    expect_synced(world);
+    /* Each once, although the reads stay slow, as if the values had been evicted. */
+    ck_assert_uint_ge(wanted_objects, CHAINS * 198ULL);
+    ck_assert_uint_le(wanted_objects, (CHAINS * 200ULL) + 1);
+    world_free(world);
+}
+END_TEST
+
+static uint64_t fast_reads(void)
+{
+    return 1;
+}
+
+START_TEST(a_catch_up_with_fast_reads_reads_nothing_ahead)
+{
+    wanted_objects = 0;
+    are_values_loaded = false;
+    struct world *world =
+        with_small_objects(true, fast_reads, (struct cn_read_ahead){.has_values = has_values});
+    world_advance(world, 500000);
+    expect_synced(world);
+    ck_assert_uint_eq(catch_ups(world), CHAINS);
+    ck_assert_uint_eq(wanted_objects, 0);
+    world_free(world);
+}
+END_TEST
+
 SUITE_MAIN("chain_pace", the_chains_of_a_node_share_the_rate_and_take_turns,
            a_new_rate_applies_to_a_resync_that_waits, a_node_with_clients_has_one_range_in_flight,
            a_comparison_that_writes_wait_for_is_charged_what_it_sends,
            any_other_comparison_is_charged_what_it_reads,
            chunks_that_arrive_during_a_commit_share_the_next_one,
            slow_reads_shorten_the_ranges_of_a_full_resync,
-           slow_reads_shorten_the_messages_of_a_catch_up)
+           slow_reads_shorten_the_messages_of_a_catch_up,
+           after_a_slow_read_a_catch_up_waits_until_its_values_are_read_ahead,
+           a_catch_up_with_fast_reads_reads_nothing_ahead)

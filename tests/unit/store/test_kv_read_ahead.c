@@ -138,7 +138,55 @@ START_TEST(wanted_values_are_requested_together_and_loaded_in_the_order_of_the_l
 }
 END_TEST
 
+static struct kv_batch *wanting_all_values(void)
+{
+    char key[32];
+    struct kv_batch *batch = kv_batch_new();
+    for (unsigned i = 0; i < PER_BATCH; i++)
+        kv_batch_want_value(batch, CHUNKS, key_of(i * SPACING, key));
+    kv_batch_want_value(batch, CHUNKS, key_of(BATCH, key)); /* absent */
+    return batch;
+}
+
+START_TEST(a_list_of_keys_is_ready_once_its_last_value_is_loaded)
+{
+    struct kv_store *store = filled(BATCH);
+    struct kv_read_ahead *ahead = kv_read_ahead_new(store);
+    ck_assert(kv_read_ahead_has_values(ahead, 1, NULL));
+    allowed_loads = PER_BATCH - 1;
+    ck_assert(!kv_read_ahead_has_values(ahead, 1, wanting_all_values()));
+    while (loads < PER_BATCH - 1)
+        (void)sched_yield();
+    ck_assert(!kv_read_ahead_has_values(ahead, 1, NULL));
+    ck_assert(kv_read_ahead_has_values(ahead, 2, NULL));
+    allowed_loads = UINT_MAX;
+    while (!kv_read_ahead_has_values(ahead, 1, NULL))
+        (void)sched_yield();
+    ck_assert_uint_eq(loads, PER_BATCH);
+    ck_assert_uint_eq(steps_back, 0);
+    ck_assert_uint_eq(early_requests, 0);
+    finish(ahead, store);
+}
+END_TEST
+
+START_TEST(readers_beyond_the_slots_read_their_lists_themselves)
+{
+    struct kv_store *store = filled(BATCH);
+    struct kv_read_ahead *ahead = kv_read_ahead_new(store);
+    allowed_loads = 0;
+    ck_assert(!kv_read_ahead_has_values(ahead, 1, wanting_all_values()));
+    for (unsigned id = 2; id < READERS; id++)
+        (void)kv_read_ahead_has_values(ahead, id, wanting_all_values());
+    ck_assert(kv_read_ahead_has_values(ahead, READERS, wanting_all_values()));
+    ck_assert(!kv_read_ahead_has_values(ahead, 1, NULL));
+    allowed_loads = UINT_MAX;
+    finish(ahead, store);
+}
+END_TEST
+
 SUITE_MAIN("kv_read_ahead", each_value_is_loaded_once_before_the_reader_comes_to_it,
            a_range_is_ready_once_its_own_batch_is_loaded,
            more_readers_than_slots_all_get_their_turn,
-           wanted_values_are_requested_together_and_loaded_in_the_order_of_the_log)
+           wanted_values_are_requested_together_and_loaded_in_the_order_of_the_log,
+           a_list_of_keys_is_ready_once_its_last_value_is_loaded,
+           readers_beyond_the_slots_read_their_lists_themselves)

@@ -57,6 +57,7 @@ static void node_options(struct world_node *node, struct cn_options *options)
         .stripes_listed_max = WORLD_STRIPES_LISTED,
         .scan_work = node->world->scan_work,
         .clock_us = node->world->clock_us,
+        .read_ahead = node->world->read_ahead,
         .has_unconfirmed_failures = has_unconfirmed_failures,
         .trace = {.emit = tell, .context = node},
         .alarm = {.emit = hear, .context = node},

@@ -138,13 +138,14 @@ struct world {
     uint64_t repair_rate;
     uint64_t coding_rate;
     uint64_t challenge;
-    uint64_t rescued_version;   /* R100 */
-    uint32_t features;          /* that the master has switched on: all */
-    uint32_t scan_work;         /* of the nodes that start from now on (struct cn_options) */
-    uint64_t (*clock_us)(void); /* the same */
-    uint64_t key_log_bytes_max; /* for nodes that start from now on; 0: the default */
-    bool are_resyncs_full;      /* as if no key log reached back far enough (R65) */
-    bool are_orders_off;        /* no slot or set-aside copy is ordered to be deleted (R147) */
+    uint64_t rescued_version;        /* R100 */
+    uint32_t features;               /* that the master has switched on: all */
+    uint32_t scan_work;              /* of the nodes that start from now on (struct cn_options) */
+    uint64_t (*clock_us)(void);      /* the same */
+    struct cn_read_ahead read_ahead; /* the same */
+    uint64_t key_log_bytes_max;      /* for nodes that start from now on; 0: the default */
+    bool are_resyncs_full;           /* as if no key log reached back far enough (R65) */
+    bool are_orders_off;             /* no slot or set-aside copy is ordered to be deleted (R147) */
     bool gives_up_old; /* the master needs no copy of a chain that its node has left (R44) */
 
     struct world_message *queue;
