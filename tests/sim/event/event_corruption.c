@@ -12,9 +12,12 @@
 #include "base/features.h"
 #include "chainnode/core/cn_core.h"
 #include "chainnode/core/format/chunk_record.h"
+#include "chainnode/core/format/kept_key.h"
+#include "chainnode/core/format/key_list.h"
 #include "chainnode/core/format/rows_codec.h"
 #include "chainnode/core/format/rows_version.h"
 #include "chainnode/core/integrity/verify.h"
+#include "chainnode/core/objects/object.h"
 #include "config_master/core/state/cm_state.h"
 #include "config_master/core/state/retired_table.h"
 #include "tests/lib/chunk_census.h"
@@ -453,6 +456,56 @@ static bool can_keep(struct world *world, const struct piece *piece, const struc
             is_archived(piece) && !cm_retired_is_ordered(state, known, &copy));
 }
 
+/* A record that a write has replaced may live on under another key, for a snapshot (R89). */
+static bool find_kept(struct kv store, const struct piece *piece, uint32_t chain,
+                      struct cn_key *ret_key)
+{
+    struct cn_object_row row;
+    struct cn_object_row kept;
+    struct cn_key key = key_in(piece, chain);
+    if (piece->family != CN_FAMILY_OBJECTS || !cn_object_row_decode(buf_slice(piece->intact), &row))
+        return false;
+    struct cn_key from = cn_key_kept(cn_key_slice(&key), row.version);
+    struct cn_key to = cn_key_kept(cn_key_slice(&key), CN_ENDED_LAST);
+    struct kv_scan rows =
+        kv_scan_heads(&store, piece->family, cn_key_slice(&from), cn_key_slice(&to));
+    bool is_found = kv_scan_next(&rows) && (!cn_object_row_decode(rows.value, &kept) ||
+                                            origin_compare(kept.version, row.version) == 0);
+    if (is_found)
+        cn_key_set(ret_key, rows.key);
+    kv_scan_abandon(&rows);
+    return is_found;
+}
+
+static bool has_intact_record(struct kv store, const struct cn_key *key)
+{
+    struct buf *row = NULL;
+    struct cn_object_state state = {0};
+    bool is_intact = kv_get(&store, CN_FAMILY_OBJECTS, cn_key_slice(key), &row) == ERR_OK &&
+                     row != NULL && cn_object_state_of_row(row, &state) &&
+                     !cn_object_state_is_corrupt(&state);
+    cn_object_state_release(&state);
+    return is_intact;
+}
+
+static bool can_spare_kept_copy(const struct sim_process *node, const struct piece *piece,
+                                const struct plan_row *row)
+{
+    bool is_bad = false;
+    for (uint32_t i = 0; i < row->members_count; i++) {
+        struct kv_memory *store = sim_node_store(node->world, row->members[i].node);
+        struct cn_key key;
+        if (!find_kept(kv_memory_interface(store), piece, row->chain, &key))
+            continue;
+        if (!has_intact_record(kv_memory_interface(store), &key) ||
+            !has_intact_record(kv_memory_interface_durable(store), &key))
+            is_bad = true;
+        else if (row->members[i].node != node->id)
+            return true;
+    }
+    return !is_bad;
+}
+
 bool corruption_can_spare(const struct sim_process *node)
 {
     struct world *world = node->world;
@@ -472,7 +525,7 @@ bool corruption_can_spare(const struct sim_process *node)
             for (uint32_t id = 1; id <= world->options.nodes && !is_kept; id++)
                 is_kept = id != node->id && can_keep(world, piece, state, c, id) &&
                           !is_unsynced_on(world, piece, id, c);
-            if (!is_kept)
+            if (!is_kept || !can_spare_kept_copy(node, piece, row))
                 return false;
         }
     }
