@@ -24,9 +24,7 @@ class Step:
 UPGRADE = Step(events.upgrade, None, 3, 3)
 OUTAGE = Step(events.bad_sectors_in_outage, AGEING_HOST, 1, 6)
 SPLIT = Step(events.split, None, 0, 40)
-# During the drain, a host has a third node. So it has to end 13 minutes early: the trend takes the medians of the last 26.
-DRAIN = Step(events.drain, SLOW_HOST, 0, 22 + 13)
-LONG = (Step(events.bad_sectors_in_rebuild, SLOW_HOST, 0, 22), Step(events.bad_sectors_in_rebuild, AGEING_HOST, 0, 22), DRAIN)
+LONG = (Step(events.bad_sectors_in_rebuild, SLOW_HOST, 0, 22), Step(events.bad_sectors_in_rebuild, AGEING_HOST, 0, 22), Step(events.drain, SLOW_HOST, 0, 22))
 SHORT = (Step(events.full_links, None, 2, 1), Step(events.power_cut, SLOW_HOST, 2, 3),
          Step(events.reboot, AGEING_HOST, 2, 2), Step(events.bad_sectors, SLOW_HOST, 0, 6), Step(events.bad_sectors_in_outage, SLOW_HOST, 1, 6),
          Step(events.power_cut, AGEING_HOST, 2, 2), Step(events.reboot, SLOW_HOST, 2, 3), Step(events.bad_sectors, AGEING_HOST, 0, 6), OUTAGE)
