@@ -104,7 +104,14 @@ void kv_batch_note_growing(struct kv_batch *batch)
 void kv_batch_want_value(struct kv_batch *batch, unsigned family, struct slice key)
 {
     batch->wanted = mem_realloc(batch->wanted, (batch->wanted_count + 1) * sizeof *batch->wanted);
-    batch->wanted[batch->wanted_count++] = (struct kv_wanted){family, arena_copy(batch, key)};
+    batch->wanted[batch->wanted_count++] =
+        (struct kv_wanted){.family = family, .key = arena_copy(batch, key)};
+}
+
+void kv_batch_want_head(struct kv_batch *batch, unsigned family, struct slice key)
+{
+    kv_batch_want_value(batch, family, key);
+    batch->wanted[batch->wanted_count - 1].is_head_enough = true;
 }
 
 void kv_batch_delete(struct kv_batch *batch, unsigned family, struct slice key)

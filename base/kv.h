@@ -240,6 +240,7 @@ struct kv_op {
 struct kv_wanted {
     unsigned family;
     struct slice key; /* points into the batch's arena */
+    bool is_head_enough;
 };
 
 /* Filled by one core, handed over, read by one driver, freed by the driver. */
@@ -270,6 +271,8 @@ void kv_batch_name_heir(struct kv_batch *batch, unsigned family, struct slice ke
 void kv_batch_note_growing(struct kv_batch *batch);
 /* A hint: the key's value will be read once this batch is done. A driver may load it first. */
 void kv_batch_want_value(struct kv_batch *batch, unsigned family, struct slice key);
+/* The same for the head of the value alone, which is in the record. */
+void kv_batch_want_head(struct kv_batch *batch, unsigned family, struct slice key);
 void kv_batch_delete(struct kv_batch *batch, unsigned family, struct slice key);
 void kv_batch_single_delete(struct kv_batch *batch, unsigned family, struct slice key);
 void kv_batch_delete_range(struct kv_batch *batch, unsigned family, struct slice from,

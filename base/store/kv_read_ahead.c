@@ -108,7 +108,7 @@ static bool find_extent(struct kv_store *store, const struct kv_wanted *wanted,
     bool is_found =
         kv_values_reads(store->values, wanted->family) &&
         kv_journal_get(store->journal, NULL, wanted->family, wanted->key, &row) == ERR_OK &&
-        row != NULL &&
+        row != NULL && !wanted->is_head_enough &&
         kv_values_points(store->values, wanted->family, wanted->key, buf_slice(row), &found);
     *ret_extent = (struct extent){found.pointer, found.log_key_length};
     buf_unref(row);

@@ -94,7 +94,7 @@ struct cn_options {
         void *context;
     } read_ahead;
     /* If not NULL: a monotonic clock that also advances during a step. It only limits how long the
-     * reads of resyncs hold up the node (D269). */
+     * reads of resyncs and background jobs hold up the node (D269). */
     uint64_t (*clock_us)(void);
     /* If not NULL: whether the store may now answer ERR_CORRUPT from its memory of a failed read
      * that it has not yet tried again (R200). Nothing is declared lost on such an answer. */

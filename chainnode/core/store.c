@@ -73,7 +73,9 @@ static void write_pending(struct cn_core *core, struct cn_chain *chain, struct k
         if (cn_update_has(&entry->update, CN_CARRIES_CHUNK) && !PLANTED(R12_CHUNK_NOT_DURABLE))
             cn_chunk_write(entry, batch); /* in the same batch: R12 */
         cn_spill_write(entry, batch);
-        if (!origin_is_none(entry->update.cut))
+        if (entry->update.kind == WIRE_ENTRY_DROP_KEPT)
+            cn_drop_kept_prepare(chain, &entry->update, batch);
+        else if (!origin_is_none(entry->update.cut))
             cn_keep_prepare(core, chain, &entry->update, batch);
     }
 }

@@ -318,7 +318,7 @@ static bool is_slow_once_in(uint64_t of)
     return faults.world != NULL && !faults.is_over && world_once_in(faults.world, of);
 }
 
-/* D269: now and then a read takes so long that its message has to end. */
+/* D269: now and then a read takes so long that its message or round has to end. */
 static uint64_t clock_of_slow_reads(void)
 {
     static uint64_t now_us;

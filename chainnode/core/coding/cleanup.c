@@ -9,6 +9,7 @@
 #include "chainnode/core/replica/group_map.h"
 #include "chainnode/core/replica/rotten.h"
 #include "chainnode/core/state/losses.h"
+#include "chainnode/core/state/read_time.h"
 #include "chainnode/core/state/state.h"
 
 enum { DELETE_TRIES = 4, PURGE_PERIODS = 5 /* of cn_options.idle_us */ };
@@ -53,7 +54,7 @@ static void kill_released(struct cn_core *core, struct cn_chain *chain, struct i
         cn_unreadable(core, chain, true, err);
 }
 
-void cn_cleanup_purges(struct cn_core *core)
+bool cn_cleanup_purges(struct cn_core *core, uint64_t until_us)
 {
     struct cn_coder *coder = core->coder;
     struct list_node *held = &core->held_purges;
@@ -61,7 +62,7 @@ void cn_cleanup_purges(struct cn_core *core)
         struct cn_purge *purge = CONTAINER_OF(list_first(held), struct cn_purge, node);
         struct cn_chain *chain = cn_chain_get(core, purge->chain);
         if (purge->due_us > core->now_us)
-            return;
+            break;
         purge->due_us = core->now_us + (PURGE_PERIODS * core->options.idle_us);
         list_remove(&purge->node);
         list_append(held, &purge->node);
@@ -73,7 +74,10 @@ void cn_cleanup_purges(struct cn_core *core)
         else if (chain->coding.head != NULL)
             kill_released(core, chain, purge->upload);
         coder->work += CN_SEEK_WORK;
+        if (cn_read_is_late(core, until_us))
+            return true;
     }
+    return false;
 }
 
 /* ---- what a restart from an incomplete replica has left ---- */

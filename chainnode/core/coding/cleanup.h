@@ -5,8 +5,9 @@
 
 #include "chainnode/core/coding/coder.h"
 
-/* Works on cn_coding.held_purges. Every replica does this; only heads order anything. */
-void cn_cleanup_purges(struct cn_core *core);
+/* Works on cn_coding.held_purges. Every replica does this; only heads order anything.
+ * True: it has stopped because its reads were late (cn_read_is_late). */
+bool cn_cleanup_purges(struct cn_core *core, uint64_t until_us);
 /* Works on the chain's BEGUN and DEAD records. */
 void cn_cleanup_records(struct cn_core *core, struct cn_coding_head *head);
 /* R100: whether a restart has left this CODED record without its chunks and its object. If so, the

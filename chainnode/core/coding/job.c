@@ -6,6 +6,7 @@
 #include "chainnode/core/coding/stripe_check.h"
 #include "chainnode/core/coding/task.h"
 #include "chainnode/core/repair/lost_stripes.h"
+#include "chainnode/core/state/read_time.h"
 #include "chainnode/core/state/state.h"
 
 enum { PAUSE_US = 10000 }; /* after a step that has used up its time */
@@ -70,8 +71,8 @@ void cn_coding_end_epoch(struct cn_core *core, struct cn_chain *chain)
     chain->coding = (struct cn_chain_coding){.has_unqueued = chain->coding.has_unqueued};
 }
 
-/* A chain that has done something goes to the end of the line. */
-static void take_turns(struct cn_core *core)
+/* A chain that has done something goes to the end of the line. True: its reads were late. */
+static bool take_turns(struct cn_core *core, uint64_t until_us)
 {
     struct cn_coder *coder = core->coder;
     const struct list_node *last = list_last(&coder->heads);
@@ -84,10 +85,13 @@ static void take_turns(struct cn_core *core)
         if (coder->work != work) {
             list_remove(link);
             list_append(&coder->heads, link);
+            if (cn_read_is_late(core, until_us))
+                return true;
         }
         if (link == last)
-            return;
+            break;
     }
+    return false;
 }
 
 static void run_round(struct cn_core *core)
@@ -95,13 +99,15 @@ static void run_round(struct cn_core *core)
     struct cn_coder *coder = core->coder;
     add_new_heads(core);
     coder->work = 0;
-    cn_cleanup_purges(core);
+    uint64_t until_us = cn_read_until_us(core);
+    bool is_late = cn_cleanup_purges(core, until_us);
     bool has_more = coder->work >= CN_CODING_ROUND_WORK;
     coder->work = 0;
-    take_turns(core);
+    is_late = take_turns(core, until_us) || is_late;
     has_more = has_more || coder->work >= CN_CODING_ROUND_WORK ||
                coder->deletions_count == CN_DELETIONS_MAX;
-    coder->round_us = core->now_us + (has_more ? PAUSE_US : core->options.idle_us);
+    coder->round_us = is_late ? cn_read_resume_us(core, until_us)
+                              : core->now_us + (has_more ? PAUSE_US : core->options.idle_us);
 }
 
 void cn_coding_work(struct cn_core *core)

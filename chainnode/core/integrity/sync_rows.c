@@ -11,6 +11,7 @@
 #include "chainnode/core/integrity/bad_chunks.h"
 #include "chainnode/core/integrity/verify.h"
 #include "chainnode/core/state/effects.h"
+#include "chainnode/core/state/read_time.h"
 #include "chainnode/core/state/state.h"
 
 /* The order matters. Chunks come last: an update that the joiner applies meanwhile finds the object
@@ -160,7 +161,7 @@ static enum err pack(struct cn_core *core, unsigned family, struct slice from, s
             err = ERR_CORRUPT;
             break;
         }
-        if (!does_fit(used, key, value) || (used > 0 && cn_sync_is_late(core, until_us))) {
+        if (!does_fit(used, key, value) || (used > 0 && cn_read_is_late(core, until_us))) {
             memcpy(ret_next->bytes, key.data, key.length);
             ret_next->length = key.length;
             break;

@@ -23,11 +23,6 @@ bool cn_sync_row_sum(const struct cn_sync_cursor *cursor, uint64_t seed, unsigne
 size_t cn_sync_put(uint8_t *out, struct slice key, struct slice value, bool is_stub);
 
 unsigned cn_sync_family(unsigned step); /* CN_FAMILY_COUNT after the last */
-/* Whether a read that may last until then (cn_pace_begin_read; 0: without end) has to stop. */
-static inline bool cn_sync_is_late(const struct cn_core *core, uint64_t until_us)
-{
-    return until_us != 0 && core->options.clock_us() >= until_us;
-}
 /* Packs rows of [cursor, end) of a family. Sets *ret_next to where it stopped (empty: the end).
  * ERR_CORRUPT with *ret_next: the row there is the first one, and its value cannot be read. From
  * the level of repair in place on, a corrupt chunk is packed as a placeholder instead (R59). */

@@ -179,6 +179,13 @@ static bool may_have_missed_takeover(struct cn_core *core, const struct cn_chain
     return has_later_owner || err != ERR_OK;
 }
 
+void cn_drop_kept_prepare(const struct cn_chain *chain, const struct cn_update *update,
+                          struct kv_batch *batch)
+{
+    struct cn_key key = cn_kept_key_in(chain, update);
+    kv_batch_want_head(batch, CN_FAMILY_OBJECTS, cn_key_slice(&key));
+}
+
 void cn_apply_drop_kept(struct cn_core *core, struct cn_chain *chain, const struct cn_entry *entry,
                         struct kv_batch *batch)
 {

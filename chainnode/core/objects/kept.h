@@ -29,6 +29,9 @@ bool cn_kept_may_own(struct cn_core *core, const struct cn_chain *chain,
 struct cn_update cn_drop_kept_of(const struct cn_object_key *key);
 /* The key of the kept record that the update deletes, or whose value it takes over. */
 struct cn_key cn_kept_key_in(const struct cn_chain *chain, const struct cn_update *update);
+/* As cn_keep_prepare, for the record that cn_apply_drop_kept will read. */
+void cn_drop_kept_prepare(const struct cn_chain *chain, const struct cn_update *update,
+                          struct kv_batch *batch);
 void cn_apply_drop_kept(struct cn_core *core, struct cn_chain *chain, const struct cn_entry *entry,
                         struct kv_batch *batch);
 

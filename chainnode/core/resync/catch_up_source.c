@@ -13,6 +13,7 @@
 #include "chainnode/core/integrity/sync_rows.h"
 #include "chainnode/core/integrity/sync_state.h"
 #include "chainnode/core/integrity/verify.h"
+#include "chainnode/core/state/read_time.h"
 #include "chainnode/core/state/state.h"
 
 enum {
@@ -378,7 +379,7 @@ enum wire_resync_reason cn_catch_up_pack(struct cn_core *core, struct cn_chain *
         enum wire_resync_reason reason = step(core, chain);
         if (reason != WIRE_RESYNC_RETURNED)
             return reason;
-        if (cn_sync_is_late(core, until_us)) {
+        if (cn_read_is_late(core, until_us)) {
             run->is_slow = run->lsn >= run->wanted_lsn;
             break;
         }

@@ -10,6 +10,7 @@
 #include "chainnode/core/integrity/sync_state.h"
 #include "chainnode/core/replica/key_log.h"
 #include "chainnode/core/state/effects.h"
+#include "chainnode/core/state/read_time.h"
 
 enum {
     INVENTORY_RECORDS = 4096, /* scanned for one inventory */
@@ -253,7 +254,7 @@ static enum err add_records(struct packer *packer, struct cn_key *ret_next)
             return ERR_OK;
         if (scan->key.length > CN_KEY_BYTES_MAX)
             return ERR_CORRUPT;
-        if (packer->used > 0 && cn_sync_is_late(packer->core, packer->until_us))
+        if (packer->used > 0 && cn_read_is_late(packer->core, packer->until_us))
             err = ERR_BUSY;
         else
             err = is_read ? add_record(packer) : add_corrupt(packer);

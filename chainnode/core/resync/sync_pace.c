@@ -4,6 +4,7 @@
 #include "chainnode/core/format/rows_codec.h"
 #include "chainnode/core/integrity/sync_state.h"
 #include "chainnode/core/state/link.h"
+#include "chainnode/core/state/read_time.h"
 #include "chainnode/core/state/state.h"
 
 enum {
@@ -15,8 +16,7 @@ enum {
     TURN_POLL_US = 20000,
     TURN_POLLS_MISSED = 3,
     TURN_US = 5000000,     /* on a full link, an acknowledgement can take this long */
-    SLICE_US = 20000,      /* of reading; clients and heartbeats wait for it */
-    SLICE_US_MAX = 100000, /* what a longer one counts as when the chains take turns */
+    SLICE_US_MAX = 100000, /* what a longer read counts as when the chains take turns */
     RESTED_US = 1000000,   /* a chain that has not rested for this long is not waiting for a turn */
 };
 
@@ -83,20 +83,15 @@ void cn_pace_acked(struct cn_core *core, const struct cn_chain *chain)
         cn_link_note_transfer(core, core->now_us - chain->source.range_us);
 }
 
-uint64_t cn_pace_begin_read(const struct cn_core *core)
-{
-    return core->options.clock_us == NULL ? 0 : core->options.clock_us() + SLICE_US;
-}
-
 void cn_pace_end_read(struct cn_core *core, struct cn_chain *chain, uint64_t until_us)
 {
     if (until_us == 0)
         return;
     struct cn_pace *pace = CN_PACE(core);
-    uint64_t took_us = core->options.clock_us() - (until_us - SLICE_US);
+    uint64_t took_us = cn_read_took_us(core, until_us);
     pace->read_us = (pace->read_at_us == core->now_us ? pace->read_us : 0) + took_us;
     pace->read_at_us = core->now_us;
-    if (took_us < SLICE_US)
+    if (took_us < CN_READ_US)
         return;
     chain->source.rests_until_us = core->now_us;
     LIST_FOREACH (node, &core->active) {
@@ -109,7 +104,7 @@ void cn_pace_end_read(struct cn_core *core, struct cn_chain *chain, uint64_t unt
 bool cn_pace_yields(struct cn_core *core, struct cn_chain *chain)
 {
     struct cn_source *source = &chain->source;
-    if (CN_PACE(core)->read_at_us == core->now_us && CN_PACE(core)->read_us >= SLICE_US)
+    if (CN_PACE(core)->read_at_us == core->now_us && CN_PACE(core)->read_us >= CN_READ_US)
         source->rests_until_us = u64_max(source->rests_until_us, core->now_us + 1);
     if (core->now_us < source->rests_until_us) {
         source->resume_us = source->rests_until_us;

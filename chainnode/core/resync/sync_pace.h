@@ -40,8 +40,7 @@ bool cn_pace_has_values(struct cn_core *core, struct cn_chain *chain, struct kv_
  * again. */
 bool cn_pace_allows(struct cn_core *core, struct cn_chain *chain, unsigned family,
                     struct slice from, struct slice to);
-/* Around the reads for one message. The first returns until when they may last; 0: without end. */
-uint64_t cn_pace_begin_read(const struct cn_core *core);
+/* After the reads for one message, which began with cn_read_until_us. */
 void cn_pace_end_read(struct cn_core *core, struct cn_chain *chain, uint64_t until_us);
 /* A range of that size was read for the joiner. */
 void cn_pace_sent(struct cn_core *core, struct cn_chain *chain, uint64_t bytes);

@@ -21,6 +21,7 @@
 #include "chainnode/core/state/entry.h"
 #include "chainnode/core/state/link.h"
 #include "chainnode/core/state/membership.h"
+#include "chainnode/core/state/read_time.h"
 #include "chainnode/core/state/state.h"
 #include "chainnode/core/types/ranges.h"
 #include "wire/sync_form.h"
@@ -400,7 +401,7 @@ static bool send_next(struct cn_core *core, struct cn_chain *chain)
     if (!cn_inventory_is_ready(core, chain, cn_sync_family(source->step), from, to) ||
         !cn_pace_allows(core, chain, cn_sync_family(source->step), from, to))
         return false;
-    uint64_t until_us = cn_pace_begin_read(core);
+    uint64_t until_us = cn_read_until_us(core);
     enum err err = cn_inventory_pack(core, chain, cn_sync_family(source->step), from, to, until_us,
                                      &rows, &next);
     cn_pace_end_read(core, chain, until_us);
@@ -460,7 +461,7 @@ static bool send_changes(struct cn_core *core, struct cn_chain *chain)
     if (cn_pace_yields(core, chain) ||
         !cn_pace_has_values(core, chain, cn_catch_up_wanted(core, chain)))
         return false;
-    uint64_t until_us = cn_pace_begin_read(core);
+    uint64_t until_us = cn_read_until_us(core);
     enum wire_resync_reason reason =
         cn_catch_up_pack(core, chain, until_us, &changes, &source->is_all_sent);
     cn_pace_end_read(core, chain, until_us);

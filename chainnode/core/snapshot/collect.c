@@ -17,6 +17,7 @@
 #include "chainnode/core/state/index.h"
 #include "chainnode/core/state/keys.h"
 #include "chainnode/core/state/losses.h"
+#include "chainnode/core/state/read_time.h"
 #include "chainnode/core/write/admission.h"
 
 /* Work is counted in records read. A node reads up to 100,000 a second, or deletes 11,000. */
@@ -28,6 +29,8 @@ struct round {
     struct cn_collection *pass;
     struct cn_snapshot_losses losses; /* of that chain */
     unsigned work;
+    uint64_t until_us;
+    bool is_late;
 };
 
 static struct cn_key start_of(const struct cn_chain *chain, uint64_t range)
@@ -35,9 +38,19 @@ static struct cn_key start_of(const struct cn_chain *chain, uint64_t range)
     return cn_key_object(chain->id, range, slice_of(NULL, 0));
 }
 
+static bool is_over(const struct round *round)
+{
+    return round->work >= ROUND_WORK || round->is_late;
+}
+
+static void check_time(struct round *round)
+{
+    round->is_late = round->is_late || cn_read_is_late(round->core, round->until_us);
+}
+
 static bool may_work(const struct round *round)
 {
-    return round->work < ROUND_WORK && round->pass->is_running &&
+    return !is_over(round) && round->pass->is_running &&
            round->chain->settled.lsn >= round->pass->wait_lsn &&
            cn_may_change_cuts(round->core, round->chain);
 }
@@ -117,6 +130,7 @@ static enum err walk(struct round *round, const struct cn_cut_list *list)
         }
         cn_key_set(&pass->cursor, records.key);
         records.err = may_work(round) ? visit(round, list, &records) : ERR_BUSY;
+        check_time(round);
     }
     return kv_scan_end(&records);
 }
@@ -238,8 +252,10 @@ static void take_turn(struct round *round, struct cn_chain *chain)
                                               .is_running = true,
                                               .wait_lsn = chain->applied.lsn};
     round->losses = cn_snapshot_losses_of(chain);
-    while (may_work(round))
+    while (may_work(round)) {
         take_step(round);
+        check_time(round);
+    }
     cn_snapshot_losses_release(&round->losses);
     round->work += SCAN_WORK;
 }
@@ -285,13 +301,17 @@ void cn_collect_tick(struct cn_core *core)
     struct round round = {.core = core};
     struct cn_chain *chain;
     snapshots->is_collecting = false;
-    while (round.work < ROUND_WORK && (chain = next_chain(core)) != NULL) {
+    while (!is_over(&round) && (chain = next_chain(core)) != NULL) {
+        if (round.until_us == 0)
+            round.until_us = cn_read_until_us(core);
         snapshots->collect_chain = chain->id;
         take_turn(&round, chain);
-        if (round.pass->is_running || round.work >= ROUND_WORK)
+        if (round.pass->is_running || is_over(&round))
             snapshots->is_collecting = true;
     }
-    snapshots->collect_us = core->now_us + (snapshots->is_collecting ? PAUSE_US : REST_US);
+    snapshots->collect_us = round.is_late
+                                ? cn_read_resume_us(core, round.until_us)
+                                : core->now_us + (snapshots->is_collecting ? PAUSE_US : REST_US);
 }
 
 /* An idle collector wakes nobody: the ticks for heartbeats are frequent enough. */

@@ -102,6 +102,7 @@ struct cn_chain {
     struct cn_chain_coding coding;
     uint64_t sweep_us; /* at the head: when locks, history and fences are looked through next */
     struct cn_sweep *sweep; /* owned: one that is under way */
+    uint64_t upload_round;  /* at the head: the last round that has looked for abandoned uploads */
     uint64_t changed_lsn;   /* of the newest committed entry that a history has (R56) */
 
     struct cn_successor successor;

@@ -56,6 +56,7 @@ struct cn_writers {
     struct map upload_watches;
     uint32_t upload_watches_count;
     uint64_t upload_round;
+    uint64_t upload_resume_us;         /* not 0: that round is paused after a slow read (D269) */
     struct blocked_keys *blocked_keys; /* owned; NULL until a key is blocked */
 };
 

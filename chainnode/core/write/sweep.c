@@ -9,6 +9,7 @@
 #include "chainnode/core/state/index.h"
 #include "chainnode/core/state/losses.h"
 #include "chainnode/core/state/map.h"
+#include "chainnode/core/state/read_time.h"
 #include "chainnode/core/state/state.h"
 #include "chainnode/core/types/spaces.h"
 #include "chainnode/core/write/admission.h"
@@ -256,6 +257,12 @@ void cn_sweep_round(struct cn_core *core)
             cn_locks_expire(core, chain);
     }
     struct round round = {.core = core};
-    while (round.rows < ROUND_ROWS && (round.chain = next_due(core)) != NULL)
+    uint64_t until_us = 0;
+    while (round.rows < ROUND_ROWS && (round.chain = next_due(core)) != NULL) {
+        if (until_us == 0)
+            until_us = cn_read_until_us(core);
         sweep_chain(&round);
+        if (cn_read_is_late(core, until_us))
+            break;
+    }
 }

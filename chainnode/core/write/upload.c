@@ -11,6 +11,7 @@
 #include "chainnode/core/state/index.h"
 #include "chainnode/core/state/intents.h"
 #include "chainnode/core/state/map.h"
+#include "chainnode/core/state/read_time.h"
 #include "chainnode/core/state/state.h"
 #include "chainnode/core/write/admission.h"
 #include "chainnode/core/write/structs.h"
@@ -145,25 +146,36 @@ static void sweep_watches(struct cn_core *core)
 
 uint64_t cn_uploads_due_us(const struct cn_core *core)
 {
-    return core->next_uploads_us;
+    uint64_t resume_us = CN_WRITERS(core)->upload_resume_us;
+    return resume_us != 0 ? resume_us : core->next_uploads_us;
 }
 
 /* No wall clock is asked: an upload is abandoned when this head has seen no new chunk of it for
  * `upload_idle_us`. */
 void cn_uploads_tick(struct cn_core *core)
 {
-    if (core->now_us < core->next_uploads_us)
+    if (core->now_us < cn_uploads_due_us(core))
         return;
-    core->next_uploads_us = core->now_us + core->options.upload_idle_us / 4 + 1;
-    CN_WRITERS(core)->upload_round++;
+    if (CN_WRITERS(core)->upload_resume_us == 0) {
+        core->next_uploads_us = core->now_us + core->options.upload_idle_us / 4 + 1;
+        CN_WRITERS(core)->upload_round++;
+    }
+    CN_WRITERS(core)->upload_resume_us = 0;
+    uint64_t round = CN_WRITERS(core)->upload_round;
+    uint64_t until_us = cn_read_until_us(core);
     LIST_FOREACH (node, &core->active) {
         struct cn_chain *chain = CONTAINER_OF(node, struct cn_chain, active);
-        if (!cn_is_head(chain) || chain->is_halted || core->is_dead)
+        if (!cn_is_head(chain) || chain->is_halted || core->is_dead || chain->upload_round == round)
             continue;
+        chain->upload_round = round;
         enum err of_uploads = watch_chain(core, chain); /* the checksum does not cover them */
         enum err err = of_uploads == ERR_OK ? cn_multi_watch(core, chain) : of_uploads;
         if (err != ERR_OK)
             cn_unreadable(core, chain, of_uploads == ERR_OK, err);
+        if (cn_read_is_late(core, until_us)) {
+            CN_WRITERS(core)->upload_resume_us = cn_read_resume_us(core, until_us);
+            return;
+        }
     }
     sweep_watches(core);
 }

@@ -226,6 +226,23 @@ START_TEST(the_search_for_an_owner_counts_against_the_budget_of_a_step)
 }
 END_TEST
 
+START_TEST(on_a_slow_disk_a_step_releases_one_upload)
+{
+    reconfigure("12"); /* purges wait while the chain is under-replicated */
+    for (unsigned upload = 1; upload <= 8; upload++) {
+        put_object("a", upload, 1);
+        world_advance(world, 500000);
+    }
+    slow_down_head();
+    world_advance(world, 5000000);
+    ck_assert_uint_eq(count_fragments(), 24);
+    world->filter = expects_one_kill_per_step;
+    join("3");
+    come_to_rest();
+    ck_assert_uint_eq(count_fragments(), 3);
+}
+END_TEST
+
 static const char *key_of_child_chain(void)
 {
     static char key[] = "a";
@@ -415,6 +432,7 @@ int main(void)
         the_only_stub_of_a_committed_attempt_is_repaired_after_a_restart,
         retries_of_a_run_with_a_lost_stripe_write_nothing,
         the_search_for_an_owner_counts_against_the_budget_of_a_step,
+        on_a_slow_disk_a_step_releases_one_upload,
         a_stale_split_keeps_the_chunks_of_an_uncommitted_attempt,
         a_reader_learns_that_missing_fragments_were_deleted,
         a_reader_leaves_the_stub_that_a_split_left_behind,

@@ -290,6 +290,93 @@ START_TEST(a_new_head_finishes_a_collection)
 }
 END_TEST
 
+START_TEST(on_a_slow_disk_the_collector_reads_one_record_at_a_time_and_rests)
+{
+    enum { RECORDS = 20, TICK_US = 5000 };
+    put_many("k", RECORDS);
+    uint64_t id = take_snapshot();
+    put_many("k", RECORDS);
+    slow_down_head();
+    world_advance(world, 3000000);
+    unlist_snapshot(id);
+    uint64_t dropped_us = 0;
+    for (uint64_t now_us = TICK_US; count_kept(2) > 0; now_us += TICK_US) {
+        ck_assert_uint_lt(now_us, 30000000);
+        size_t before = count_kept(2);
+        world_advance(world, TICK_US);
+        if (count_kept(2) == before)
+            continue;
+        ck_assert_uint_eq(count_kept(2), before - 1);
+        ck_assert_uint_ge(now_us - dropped_us, 2ULL * SLOW_READ_US);
+        dropped_us = now_us;
+    }
+    ck_assert_uint_ge(dropped_us, 2ULL * SLOW_READ_US * RECORDS);
+    world->are_disks_broken = false;
+    assert_whole();
+}
+END_TEST
+
+static uint64_t clock_of_slow_scans(void)
+{
+    return kv_memory_scans(world->nodes[1].store) * SLOW_READ_US;
+}
+
+/* In a tick, each job takes one step: the collector up to three scans, the search for abandoned
+ * uploads two, and the sweep one. */
+START_TEST(on_a_slow_disk_a_head_does_not_scan_all_of_its_chains_at_once)
+{
+    enum { TICK_US = 10000, SCANS_MAX = 6 };
+    world_free(world);
+    world = world_new(2, WORLD_CHAINS);
+    snapshots_set_up();
+    world->clock_us = clock_of_slow_scans;
+    world_restart(world, 1);
+    for (uint32_t chain = 0; chain < WORLD_CHAINS; chain++)
+        world_row_push(world, chain, "12", 0);
+    world_advance(world, 200000);
+    put_many("k", 40);
+    uint64_t id = take_snapshot();
+    put_many("k", 40);
+    ck_assert_uint_eq(count_kept(2), 40);
+    world->are_disks_broken = true; /* its check would scan too */
+    unlist_snapshot(id);
+    for (uint32_t chain = 0; chain < WORLD_CHAINS; chain++)
+        world_row_push(world, chain, "12", 0); /* makes the sweeps of all chains due */
+    world_run(world);
+    for (uint64_t passed_us = 0; passed_us < 20000000; passed_us += TICK_US) {
+        uint64_t before = kv_memory_scans(world->nodes[1].store);
+        world_advance(world, TICK_US);
+        ck_assert_uint_le(kv_memory_scans(world->nodes[1].store) - before, SCANS_MAX);
+    }
+    ck_assert_uint_eq(count_kept(2), 0);
+}
+END_TEST
+
+START_TEST(the_commit_of_a_drop_loads_the_kept_record_but_not_its_value)
+{
+    put("a", "1");
+    uint64_t id = take_snapshot();
+    put("a", "2");
+    world_advance(world, 1000000);
+    struct cn_key kept = first_kept(2);
+    struct world_node *tail = &world->nodes[2];
+    tail->are_stores_late = true;
+    unlist_snapshot(id);
+    tail->are_stores_held = true;
+    unsigned wanted = 0;
+    for (unsigned i = 0; i < 100 && count_kept(2) > 0; i++) {
+        world_advance(world, 10000);
+        for (; tail->tokens_count > 0; world_complete_store(world, 2)) {
+            const struct kv_batch *batch = tail->late[0];
+            wanted += batch->wanted_count == 1 && batch->wanted[0].is_head_enough &&
+                      slice_equal(batch->wanted[0].key, cn_key_slice(&kept));
+        }
+    }
+    ck_assert_uint_eq(count_kept(2), 0);
+    ck_assert_uint_eq(wanted, 1);
+}
+END_TEST
+
 START_TEST(a_full_disk_takes_snapshots_and_gets_their_space_back)
 {
     static const uint8_t small[CN_OUTSIDE_BYTES_MIN];
@@ -359,6 +446,9 @@ int main(void)
         a_read_costs_a_few_look_ups_with_a_hundred_snapshots,
         a_listing_passes_many_newer_keys_in_several_steps,
         a_new_head_finishes_a_collection,
+        on_a_slow_disk_the_collector_reads_one_record_at_a_time_and_rests,
+        on_a_slow_disk_a_head_does_not_scan_all_of_its_chains_at_once,
+        the_commit_of_a_drop_loads_the_kept_record_but_not_its_value,
         a_full_disk_takes_snapshots_and_gets_their_space_back,
         a_deletion_copies_a_value_only_if_every_replica_has_spare_space,
         few_copies_are_in_flight_to_a_full_disk,

@@ -128,6 +128,7 @@ START_TEST(wanted_values_are_requested_together_and_loaded_in_the_order_of_the_l
         kv_batch_want_value(batches[i % 2], CHUNKS, key_of(i * SPACING, key));
     kv_batch_want_value(batches[0], CHUNKS, key_of(1, key));     /* in its record */
     kv_batch_want_value(batches[0], CHUNKS, key_of(BATCH, key)); /* absent */
+    kv_batch_want_head(batches[1], CHUNKS, key_of(0, key));
     kv_read_ahead_wanted(store, (const struct kv_batch *const *)batches, 2);
     ck_assert_uint_eq(early_requests, PER_BATCH);
     ck_assert_uint_eq(loads, PER_BATCH);

@@ -55,6 +55,21 @@ static bool loses_acceptance(struct world *of, const struct world_message *messa
     return message->message.type != WIRE_SYNC_ACK || message->message.u.sync_ack.sync == 0;
 }
 
+static uint64_t slow_clock(void)
+{
+    static uint64_t now_us;
+    return now_us += SLOW_READ_US;
+}
+
+void slow_down_head(void)
+{
+    world->clock_us = slow_clock;
+    world_crash(world, 1, SIZE_MAX);
+    world_start(world, 1);
+    world->clock_us = NULL;
+    reconfigure("12");
+}
+
 void begin_to_join(void)
 {
     world->filter = loses_acceptance;

@@ -17,6 +17,9 @@ int fixture_run(const char *name, const TTest *const *tests, size_t count, void 
 void push_map(void);
 /* The chain has these members from now on; time goes on until they serve. */
 void reconfigure(const char *members);
+/* Restarts node 1, the head of the chain "12". Each of its timed reads then takes SLOW_READ_US. */
+enum { SLOW_READ_US = 50000 };
+void slow_down_head(void);
 /* Node 3 joins chain 0. What happens in between reaches it live, and in the rows that are copied.
  */
 void begin_to_join(void);
