@@ -1,5 +1,6 @@
 #include "base/daemon/daemon.h"
 
+#include <errno.h>
 #include <malloc.h>
 #include <sys/resource.h>
 #include <unistd.h>
@@ -17,13 +18,25 @@ static bool has_reloaded(struct daemon_stop *stop)
     return can_reload;
 }
 
+/* By itself, glibc gives back only the end of its heap, so a process would keep its peak (D271). */
+static int await_signal(const sigset_t *signals)
+{
+    const struct timespec trim_period = {.tv_sec = 60};
+    for (;;) {
+        int number = sigtimedwait(signals, NULL, &trim_period);
+        if (number > 0)
+            return number;
+        if (errno == EAGAIN)
+            (void)malloc_trim(0);
+    }
+}
+
 static void *run(void *argument)
 {
     struct daemon_stop *stop = argument;
     int number = 0;
     do {
-        if (sigwait(&stop->signals, &number) != 0)
-            return NULL;
+        number = await_signal(&stop->signals);
     } while (number == SIGHUP && has_reloaded(stop));
     atomic_store(stop->asked, true);
     (void)pthread_mutex_lock(&stop->mutex);

@@ -22,7 +22,8 @@ struct daemon_stop {
 };
 
 /* Call it before any other thread is started: they inherit the blocked signals. The first signal
- * sets *asked and wakes; later ones change nothing. */
+ * sets *asked and wakes; later ones change nothing. Until then, the signals' thread gives the free
+ * pages of the heap back to the kernel once a minute. */
 void daemon_stop_start(struct daemon_stop *stop, atomic_bool *asked);
 /* From now on a signal calls wake(context), on the signals' thread. NULL: nothing to wake; after
  * that no call is running any more. A signal that came before is in *asked. */
