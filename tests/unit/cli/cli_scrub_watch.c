@@ -107,6 +107,7 @@ START_TEST(a_fragment_is_awaited_only_if_enough_holders_run_to_rebuild_it)
     ck_assert(is_done_after(1));
     ck_assert_uint_eq(watch.disks[1].open_fragments, 1);
     fragments[1].lacking = 0;
+    cluster.coding = NULL;
 }
 END_TEST
 
@@ -211,8 +212,8 @@ END_TEST
 
 START_TEST(a_stale_replica_whose_place_is_taken_is_not_awaited)
 {
-    struct catena_trouble trouble = {0};
-    uint64_t until_ms = MINUTE_MS;
+    static struct catena_trouble trouble;
+    static uint64_t until_ms = MINUTE_MS;
     for (int is_awaited = 0; is_awaited < 2; is_awaited++) {
         make_cluster();
         order();

@@ -333,7 +333,8 @@ START_TEST(health_line_names_chains_that_are_down_beside_unreadable_objects)
 {
     char *line = NULL;
     size_t length = 0;
-    struct catena_coding coding = {.groups_degraded = 1, .groups_unreadable = 1, .margin = -1};
+    static struct catena_coding coding = {
+        .groups_degraded = 1, .groups_unreadable = 1, .margin = -1};
     make_healthy();
     view.notices = "";
     view.coding = &coding;
@@ -363,7 +364,7 @@ static bool advises_space(void)
 
 START_TEST(status_says_why_replicas_keep_sharing_a_host)
 {
-    enum catena_exposure exposures[2] = {CATENA_EXPOSURE_NONE, CATENA_EXPOSURE_NONE};
+    static enum catena_exposure exposures[2] = {CATENA_EXPOSURE_NONE, CATENA_EXPOSURE_NONE};
     make_healthy();
     view.exposures = exposures;
     view.features = FEATURES_HOSTS;
