@@ -2,6 +2,7 @@
 #include "base/store/journal_layer/kv_journal.h"
 #include "base/store/kv_store_internal.h"
 #include "base/store/reclaim/kv_reclaim.h"
+#include "base/store/rocksdb/kv_tables.h"
 #include "base/store/space/kv_headroom.h"
 #include "base/store/space/kv_values_disk.h"
 #include "base/store/value_layer/kv_values.h"
@@ -146,6 +147,7 @@ void kv_store_stop_tending(struct kv_store *store)
 
 void kv_store_drop_cache(struct kv_store *store)
 {
+    kv_tables_request_indexes(store->db);
     kv_rocksdb_drop_cache(store->db);
 }
 

@@ -1,10 +1,22 @@
 #include "base/store/rocksdb/kv_tables.h"
 
+#include <fcntl.h>
+#include <limits.h>
 #include <stdlib.h>
+#include <unistd.h>
 
 #include "base/buf.h"
 #include "base/contract.h"
+#include "base/generic/u64.h"
 #include "base/store/rocksdb/kv_rocksdb_internal.h"
+#include "base/system/failed_reads.h"
+#include "base/text.h"
+
+enum {
+    INDEX_SHARE = 16,          /* filters and indexes end a file, and take less than this part */
+    INDEX_CACHES_MAX = 4,      /* larger ones are read from the page cache all the time anyway */
+    REQUEST_BYTES = 128 << 10, /* the kernel cuts a request to the device's read-ahead size */
+};
 
 static int compare_tables(const void *a, const void *b)
 {
@@ -72,6 +84,32 @@ uint64_t kv_tables_bytes(const struct kv_tables *tables)
     for (size_t i = 0; i < tables->count; i++)
         bytes += tables->items[i].bytes;
     return bytes;
+}
+
+static void request_index(const struct kv_rocksdb *db, const struct kv_table *table)
+{
+    char path[PATH_MAX];
+    int fd = open(text_format(path, sizeof path, "%s%s", db->directory, table->name),
+                  O_RDONLY | O_CLOEXEC);
+    if (fd < 0)
+        return;
+    for (uint64_t at = table->bytes - (table->bytes / INDEX_SHARE); at < table->bytes;
+         at += REQUEST_BYTES) {
+        size_t length = u64_min(REQUEST_BYTES, table->bytes - at);
+        if (!failed_reads_cover(fd, at, length))
+            (void)posix_fadvise(fd, (off_t)at, (off_t)length, POSIX_FADV_WILLNEED);
+    }
+    (void)close(fd);
+}
+
+void kv_tables_request_indexes(struct kv_rocksdb *db)
+{
+    struct kv_tables tables;
+    kv_tables_list(db, &tables);
+    if (kv_tables_bytes(&tables) / INDEX_SHARE <= INDEX_CACHES_MAX * db->cache_bytes)
+        for (size_t i = 0; i < tables.count; i++)
+            request_index(db, &tables.items[i]);
+    kv_tables_release(&tables);
 }
 
 struct buf *kv_table_end(const struct kv_table *table)

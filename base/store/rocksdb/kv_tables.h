@@ -29,6 +29,9 @@ void kv_tables_release(struct kv_tables *tables);
 /* The part that belongs to one family. It owns nothing and is not released. */
 struct kv_tables kv_tables_of(const struct kv_tables *tables, unsigned family);
 uint64_t kv_tables_bytes(const struct kv_tables *tables);
+/* Has the kernel load the filters and indexes of all files into the page cache, unless they are far
+ * larger than the block cache (D27). It is only a hint, and does not wait for the disk. */
+void kv_tables_request_indexes(struct kv_rocksdb *db);
 /* The key after the file's last one. The caller unrefs it. */
 struct buf *kv_table_end(const struct kv_table *table);
 /* Whether kv_table_delete may be called: new versions of RocksDB lack the function. */
