@@ -330,6 +330,7 @@ START_TEST(on_a_slow_disk_a_head_does_not_scan_all_of_its_chains_at_once)
     world = world_new(2, WORLD_CHAINS);
     snapshots_set_up();
     world->clock_us = clock_of_slow_scans;
+    world_crash(world, 1, SIZE_MAX);
     world_restart(world, 1);
     for (uint32_t chain = 0; chain < WORLD_CHAINS; chain++)
         world_row_push(world, chain, "12", 0);
