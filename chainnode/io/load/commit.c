@@ -48,6 +48,7 @@ static size_t grow_commit(void *context)
     if (bytes > 0)
         commit->chunks_us = clock_monotonic_us();
     commit->chunk_bytes += bytes;
+    atomic_fetch_sub(&commit->node->batches_waiting, count - commit->count);
     commit->count = count;
     return count;
 }

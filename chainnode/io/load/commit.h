@@ -10,7 +10,8 @@
 struct node;
 
 /* Writes the writer's current group, which is `batches`, updates `cost` and the node's disk wait,
- * and loads the values that the batches want. Errors are those of kv_store_write_many. */
+ * and loads the values that the batches want. It takes the batches that it adds to the group off
+ * the node's `batches_waiting`. Errors are those of kv_store_write_many. */
 enum err commit_write(struct node *node, struct commit_cost *cost,
                       const struct kv_batch *const *batches, size_t count, char *ret_text,
                       size_t text_size);

@@ -5,6 +5,7 @@ catena_unit_test(test_settings LIBS catena_node_parts)
 target_compile_definitions(test_settings PRIVATE
                            EXAMPLE_FILE="${CMAKE_SOURCE_DIR}/tools/packaging/etc/catena-node.conf.example")
 catena_unit_test(test_space LIBS catena_node_parts)
+catena_unit_test(test_commit LIBS catena_node_io catena_test_files)
 catena_unit_test(test_commit_cost LIBS catena_node_parts)
 catena_unit_test(test_cpu_wait LIBS catena_node_parts)
 catena_unit_test(test_written LIBS catena_node_parts)
