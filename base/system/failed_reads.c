@@ -212,10 +212,20 @@ static bool find_block(const struct read *read, struct range *range)
     return is_found;
 }
 
+/* Linux quarters a descriptor's readahead window at each failure, and without a window it makes a
+ * request of each page of a read (D272). The first advice restores the window. */
+static void read_whole_requests(int fd)
+{
+    (void)posix_fadvise(fd, 0, 0, POSIX_FADV_NORMAL);
+    (void)posix_fadvise(fd, 0, 0, POSIX_FADV_RANDOM);
+}
+
 static void note_failure(const struct read *read, bool is_exact, uint64_t begun_us)
 {
     struct failure failure = {.number = errno};
     uint64_t took_us = clock_monotonic_us() - begun_us;
+    if (disk_read_is_damage(failure.number))
+        read_whole_requests(read->fd);
     if (disk_read_is_damage(failure.number) && took_us >= FAILED_READ_SLOW_US &&
         range_of(read->fd, read->offset, read->length, &failure.range)) {
         total++;

@@ -29,6 +29,11 @@ static atomic_uint failed;
 static atomic_uint readers_to_come; /* a failure lasts until they are in the disk, or wait */
 /* A folio around the bad block that could not be read. It fails as a whole until it is dropped. */
 static off_t folio_first, folio_blocks;
+/* Linux's state of `file`. Each failure quarters the window. At 0, a read takes a request for each
+ * page, whatever its size. */
+enum { WINDOW_PAGES = 32 };
+static atomic_uint window_pages = WINDOW_PAGES;
+static atomic_bool is_random;
 
 // NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp): the linker's names
 uint64_t __wrap_clock_monotonic_us(void);
@@ -74,7 +79,10 @@ int __wrap_fcntl(int fd, int command, ...)
 
 int __wrap_posix_fadvise(int fd, off_t offset, off_t length, int advice)
 {
-    (void)fd;
+    if (fd == file && advice == POSIX_FADV_NORMAL)
+        window_pages = WINDOW_PAGES;
+    if (fd == file && (advice == POSIX_FADV_NORMAL || advice == POSIX_FADV_RANDOM))
+        is_random = advice == POSIX_FADV_RANDOM;
     if (advice == POSIX_FADV_DONTNEED) {
         is_cached = false;
         if (offset <= folio_first * BLOCK &&
@@ -97,6 +105,8 @@ static ssize_t disk(int fd, void *into, size_t length, off_t offset)
     for (arrive(); readers_to_come > 0;)
         (void)sched_yield();
     failed++;
+    if (fd == file)
+        window_pages = window_pages / 4;
     now_us += failure_us;
     errno = failure_number;
     return -1;
@@ -230,6 +240,20 @@ START_TEST(the_folio_of_a_bad_block_does_not_fail_its_neighbours)
 }
 END_TEST
 
+START_TEST(failures_do_not_split_later_reads_into_pages)
+{
+    const uint64_t durations_us[] = {1, FAILED_READ_SLOW_US};
+    begin();
+    for (unsigned i = 0; i < 2; i++) {
+        failure_us = durations_us[i];
+        ck_assert(!reads(file, BAD_BLOCK, 1));
+        ck_assert_uint_eq(window_pages, WINDOW_PAGES);
+        ck_assert(is_random);
+    }
+    end();
+}
+END_TEST
+
 START_TEST(the_pause_doubles_up_to_its_limit)
 {
     begin();
@@ -343,7 +367,8 @@ END_TEST
 SUITE_MAIN("failed_reads", a_read_that_covers_a_failed_one_does_not_reach_the_disk,
            blocks_beside_the_bad_one_stay_readable, the_pause_doubles_up_to_its_limit,
            the_folio_of_a_bad_block_does_not_fail_its_neighbours,
-           a_range_that_reads_again_is_forgotten, a_range_that_is_written_again_is_forgotten,
+           failures_do_not_split_later_reads_into_pages, a_range_that_reads_again_is_forgotten,
+           a_range_that_is_written_again_is_forgotten,
            a_failure_of_the_device_leaves_the_cached_copy_readable,
            quick_failures_and_shortages_are_not_remembered,
            a_slow_read_that_ends_at_the_bad_block_counts_as_its_failure,
