@@ -6,6 +6,8 @@
 #include <linux/fiemap.h>
 #include <linux/fs.h>
 #include <linux/magic.h>
+#include <pthread.h>
+#include <stdatomic.h>
 #include <string.h>
 #include <sys/ioctl.h>
 #include <sys/stat.h>
@@ -19,6 +21,7 @@
 
 enum { PROBED_FILES_MIN = 3, PROBED_FILES_MAX = 8 };
 enum { FOLIO_BYTES_MAX = 2 << 20 };
+enum { SUSPECTS_MAX = 256 };
 enum { DESCRIPTOR_WAIT_MS = 5000, PERIOD_MS = 10 };
 
 /* ---- past the page cache ---- */
@@ -130,6 +133,57 @@ enum err disk_read_err(const char *directory, int number)
     return is_known ? err : ERR_IO;
 }
 
+/* ---- where reads have failed (D273) ---- */
+
+/* Only a hint: no read is refused because of it. So it may outlive its file. */
+struct suspect {
+    dev_t device;
+    ino_t inode;
+    uint64_t offset;
+};
+
+static pthread_mutex_t suspects_mutex = PTHREAD_MUTEX_INITIALIZER;
+static struct suspect suspects[SUSPECTS_MAX]; /* a ring */
+static _Atomic uint64_t suspects_added;       /* changed with the mutex held */
+
+/* With the mutex held. Returns the newest one in the range, or NULL. */
+static const struct suspect *suspect_within(const struct stat *file, uint64_t offset, size_t length)
+{
+    uint64_t end = suspects_added;
+    for (uint64_t i = end; i > 0 && end - i < SUSPECTS_MAX; i--) {
+        const struct suspect *suspect = &suspects[(i - 1) % SUSPECTS_MAX];
+        if (suspect->device == file->st_dev && suspect->inode == file->st_ino &&
+            suspect->offset >= offset && suspect->offset - offset < length)
+            return suspect;
+    }
+    return NULL;
+}
+
+static void add_suspect(int fd, uint64_t offset)
+{
+    struct stat file;
+    if (fstat(fd, &file) != 0)
+        return;
+    (void)pthread_mutex_lock(&suspects_mutex);
+    if (suspect_within(&file, offset, 1) == NULL)
+        suspects[suspects_added++ % SUSPECTS_MAX] =
+            (struct suspect){.device = file.st_dev, .inode = file.st_ino, .offset = offset};
+    (void)pthread_mutex_unlock(&suspects_mutex);
+}
+
+static bool find_suspect(int fd, uint64_t offset, size_t length, uint64_t *ret_offset)
+{
+    struct stat file;
+    if (suspects_added == 0 || length <= DISK_BLOCK_BYTES || fstat(fd, &file) != 0)
+        return false;
+    (void)pthread_mutex_lock(&suspects_mutex);
+    const struct suspect *suspect = suspect_within(&file, offset, length);
+    if (suspect != NULL)
+        *ret_offset = suspect->offset;
+    (void)pthread_mutex_unlock(&suspects_mutex);
+    return suspect != NULL;
+}
+
 /* ---- reading ---- */
 
 void disk_read_forget(int fd, uint64_t offset, size_t length)
@@ -139,7 +193,8 @@ void disk_read_forget(int fd, uint64_t offset, size_t length)
                         POSIX_FADV_DONTNEED);
 }
 
-enum err disk_read(int fd, const char *directory, uint64_t offset, void *into, size_t length)
+static enum err read_range(int fd, const char *directory, uint64_t offset, void *into,
+                           size_t length)
 {
     bool has_failed = false;
     for (size_t done = 0; done < length;) {
@@ -151,8 +206,11 @@ enum err disk_read(int fd, const char *directory, uint64_t offset, void *into, s
         } else if (errno != EINTR) {
             enum err err = disk_read_err(directory, errno);
             if (err != ERR_CORRUPT || has_failed ||
-                failed_reads_cover(fd, offset + done, length - done))
+                failed_reads_cover(fd, offset + done, length - done)) {
+                if (err == ERR_CORRUPT)
+                    add_suspect(fd, offset + done);
                 return err;
+            }
             has_failed = true;
             /* This loads just these pages, each in a folio of its own. */
             disk_read_forget(fd, offset + done, length - done);
@@ -161,6 +219,16 @@ enum err disk_read(int fd, const char *directory, uint64_t offset, void *into, s
         }
     }
     return ERR_OK;
+}
+
+enum err disk_read(int fd, const char *directory, uint64_t offset, void *into, size_t length)
+{
+    uint64_t suspect = 0;
+    uint8_t byte = 0;
+    enum err err = find_suspect(fd, offset, length, &suspect)
+                       ? read_range(fd, directory, suspect, &byte, 1)
+                       : ERR_OK;
+    return err == ERR_OK ? read_range(fd, directory, offset, into, length) : err;
 }
 
 enum err disk_read_around(int fd, const char *directory, uint64_t offset, void *into, size_t length,

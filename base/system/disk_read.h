@@ -25,7 +25,7 @@ bool disk_read_is_damage(int number);
 /* Opening or reading a file that must exist has failed with this errno. May read the disk. */
 enum err disk_read_err(const char *directory, int number);
 /* Reads exactly `length` bytes. A read that fails is tried a second time, unless it is known to
- * fail (failed_reads.h). */
+ * fail (failed_reads.h). It begins with the block at which an earlier read has failed. */
 enum err disk_read(int fd, const char *directory, uint64_t offset, void *into, size_t length);
 /* The same, but each block that is corrupt reads as zeros, and sets its element of `ret_is_bad`.
  * `offset` is a multiple of DISK_BLOCK_BYTES. `ret_is_bad` is NULL, or has an element for each

@@ -3,6 +3,8 @@ catena_unit_test(test_clock LIBS catena_system)
 target_link_options(test_clock PRIVATE -Wl,--wrap=clock_gettime)
 catena_unit_test(test_condition LIBS catena_system)
 catena_unit_test(test_directory_lock LIBS catena_system catena_test_files)
+catena_unit_test(test_disk_read LIBS catena_system catena_test_files)
+target_link_options(test_disk_read PRIVATE -Wl,--wrap=pread)
 catena_unit_test(test_failed_reads LIBS catena_system catena_test_files)
 target_link_options(test_failed_reads PRIVATE -Wl,--wrap=clock_monotonic_us,--wrap=fcntl,--wrap=posix_fadvise
     -Wl,--wrap=open,--wrap=pthread_cond_wait)
