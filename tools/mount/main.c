@@ -192,8 +192,6 @@ static void go_on_in_child(struct mount *mount)
 
 static void leave_terminal(struct mount *mount)
 {
-    if (mount->log_fd >= 0)
-        (void)dup2(mount->log_fd, STDERR_FILENO);
     if (mount->ready_fd < 0)
         return;
     int null = open("/dev/null", O_RDWR | O_CLOEXEC);
@@ -325,9 +323,11 @@ int main(int argc, char **argv)
     warn_of_second_mount(&mount.options);
     warn_of_file_as_prefix(&mount);
     open_fs(&mount);
-    leave_terminal(&mount);
+    if (mount.log_fd >= 0)
+        (void)dup2(mount.log_fd, STDERR_FILENO);
     (void)log_quote(slice_of_text(mount.directory), quoted, sizeof quoted);
     log_info("mounted", "bucket=%s directory=%s pid=%d", mount.options.bucket, quoted, getpid());
+    leave_terminal(&mount); /* the command returns now, and a script may read the pid at once */
     bool is_good = session_serve(&mount.fs, &mount.options);
     log_info("unmounted", "directory=%s", quoted);
     _exit(is_good ? EXIT_SUCCESS : EXIT_FAILURE);
