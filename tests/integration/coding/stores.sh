@@ -15,7 +15,8 @@ begin() {
 expect_repair() { # LOG_EVENT
     eventually "node $victim logs $1" grep "$1" "$work/node-$victim.log"
     nodes_down "$second"
-    expect "node $victim lacks nothing" '.coding.margin == 1'
+    # Until the master has noticed that, the victim's damage alone gives the same margin.
+    expect "node $victim lacks nothing" "any(.nodes[]; .id == $second and .state == \"down\") and .coding.margin == 1"
     read_without "$third"
     nodes_up "$second"
 }
