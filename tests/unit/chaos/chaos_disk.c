@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <pthread.h>
+#include <sched.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -73,6 +74,45 @@ static int failing_sync(void)
     int bad = write_bytes(fd, "lost");
     bad |= fsync(fd) == 0 || errno != EIO; /* the one that fails */
     return bad;
+}
+
+static _Atomic int syncer_stat = -1;
+
+static void *sync_descriptor(void *fd)
+{
+    syncer_stat = open("/proc/thread-self/stat", O_RDONLY);
+    return fdatasync(*(int *)fd) == 0 ? NULL : fd;
+}
+
+/* Also true once that thread has ended. */
+static bool syncer_sleeps(void)
+{
+    char stat[64] = "";
+    return syncer_stat >= 0 &&
+           (pread(syncer_stat, stat, sizeof stat - 1, 0) <= 0 || strstr(stat, ") S ") != NULL);
+}
+
+/* A slow sync begins before an append, and ends after that append's own sync. */
+static int overtaken_sync(void)
+{
+    char path[HOST_PATH_BYTES + 16];
+    struct disk_control *control = disk_open(&host);
+    pthread_t thread;
+    void *failure = NULL;
+    path_of("half", path, sizeof path);
+    int fd = open(path, O_WRONLY | O_CREAT, 0666);
+    int other = open(path, O_RDONLY);
+    int bad = write_bytes(fd, "synced");
+    atomic_store(&control->slow_us, 300000);
+    if (pthread_create(&thread, NULL, sync_descriptor, &other) != 0)
+        return 1;
+    while (!syncer_sleeps())
+        (void)sched_yield();
+    atomic_store(&control->slow_us, 0);
+    bad |= write_bytes(fd, " twice");
+    bad |= fsync(fd);
+    bad |= pthread_join(thread, &failure);
+    return bad | (failure != NULL);
 }
 
 static long long true_us(clockid_t id)
@@ -159,6 +199,13 @@ START_TEST(a_power_cut_keeps_what_was_synced)
     expect_content("none", "", 0);
 }
 
+START_TEST(a_sync_that_ends_late_takes_nothing_back)
+{
+    ck_assert_int_eq(on_host("overtaken-sync"), 0);
+    cut_power();
+    expect_content("half", "synced twice", 12);
+}
+
 START_TEST(reserved_space_is_empty_after_a_power_cut)
 {
     char wanted[100] = "kept";
@@ -213,15 +260,17 @@ int main(int argc, char **argv)
 {
     if (argc == 3) {
         (void)text_format(host.dir, sizeof host.dir, "%s", argv[2]);
-        return strcmp(argv[1], "half-synced") == 0    ? half_synced()
-               : strcmp(argv[1], "reserved") == 0     ? reserved()
-               : strcmp(argv[1], "wrong-clocks") == 0 ? wrong_clocks()
-                                                      : failing_sync();
+        return strcmp(argv[1], "half-synced") == 0      ? half_synced()
+               : strcmp(argv[1], "reserved") == 0       ? reserved()
+               : strcmp(argv[1], "overtaken-sync") == 0 ? overtaken_sync()
+               : strcmp(argv[1], "wrong-clocks") == 0   ? wrong_clocks()
+                                                        : failing_sync();
     }
     Suite *suite = suite_create("chaos_disk");
     TCase *tcase = tcase_create("disks");
     tcase_add_checked_fixture(tcase, begin, end);
     tcase_add_test(tcase, a_power_cut_keeps_what_was_synced);
+    tcase_add_test(tcase, a_sync_that_ends_late_takes_nothing_back);
     tcase_add_test(tcase, reserved_space_is_empty_after_a_power_cut);
     tcase_add_test(tcase, a_torn_write_keeps_what_was_synced_and_any_part_of_the_rest);
     tcase_add_test(tcase, a_failed_sync_syncs_nothing);

@@ -15,6 +15,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "base/generic/u64.h"
 #include "tools/chaos/layer/layer.h"
 #include "tools/chaos/layer/layer_hard_disk.h"
 
@@ -105,6 +106,23 @@ static void after_write(int fd, const struct stat *info, uint64_t end, ssize_t b
         ;
 }
 
+/* Syncs of one file may end in any order. The recorded size shrinks only with the file. */
+static void record_sync(int fd, struct disk_synced synced)
+{
+    static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
+    struct disk_synced former;
+    struct stat info;
+    (void)pthread_mutex_lock(&mutex);
+    if (fgetxattr(fd, DISK_SYNCED_NAME, &former, sizeof former) == (ssize_t)sizeof former &&
+        fstat(fd, &info) == 0) {
+        synced.written = u64_max(synced.written, former.written);
+        synced.size = u64_max(synced.size, u64_min(former.size, (uint64_t)info.st_size));
+    }
+    if (fsetxattr(fd, DISK_SYNCED_NAME, &synced, sizeof synced, 0) != 0)
+        atomic_store(&layer_control->is_unsupported, 1);
+    (void)pthread_mutex_unlock(&mutex);
+}
+
 static int sync_file(int fd, int (*real)(int))
 {
     struct stat info;
@@ -127,14 +145,10 @@ static int sync_file(int fd, int (*real)(int))
     bool is_known = fd < FILES_MAX && atomic_load(&files[fd].inode) == info.st_ino;
     uint64_t size = (uint64_t)info.st_size;
     struct disk_synced synced = {is_known ? atomic_load(&files[fd].end) : size, size};
-    struct disk_synced former;
-    if (fgetxattr(fd, DISK_SYNCED_NAME, &former, sizeof former) == (ssize_t)sizeof former &&
-        former.written > synced.written)
-        synced.written = former.written;
     int result = real(fd);
     int error = errno;
-    if (result == 0 && fsetxattr(fd, DISK_SYNCED_NAME, &synced, sizeof synced, 0) != 0)
-        atomic_store(&layer_control->is_unsupported, 1);
+    if (result == 0)
+        record_sync(fd, synced);
     errno = error;
     return result;
 }
