@@ -19,7 +19,7 @@ static int read_blocks(const char *path, int flags, uint64_t offset, size_t leng
     int fd = open(path, O_RDONLY | O_CLOEXEC | flags);
     if (fd < 0)
         return errno;
-    disk_read_bypass_cache(fd, offset, length);
+    disk_read_bypass_cache(fd, offset, into, length);
     int number = 0;
     while (number == 0 && *ret_length < length && *ret_length % DISK_BLOCK_BYTES == 0) {
         ssize_t got =

@@ -55,8 +55,10 @@ static bool is_read_directly(int fd, uint64_t offset, size_t length)
     return got == 0 || (got < 0 && errno == EINVAL); /* 0: the file ends before the blocks */
 }
 
-void disk_read_bypass_cache(int fd, uint64_t offset, size_t length)
+void disk_read_bypass_cache(int fd, uint64_t offset, void *into, size_t length)
 {
+    /* btrfs answers a direct read from the page cache if the read would cause a page fault. */
+    memset(into, 0, length);
     /* The next call would drop what this one reads ahead. */
     (void)posix_fadvise(fd, 0, 0, POSIX_FADV_RANDOM);
     if (!is_read_directly(fd, offset, length))
@@ -89,7 +91,7 @@ static enum probe probe_file(int directory, const char *name)
     if (fd < 0 && errno == EINVAL)
         fd = openat(directory, name, O_RDONLY | O_CLOEXEC);
     if (fd >= 0)
-        disk_read_bypass_cache(fd, 0, sizeof block);
+        disk_read_bypass_cache(fd, 0, block, sizeof block);
     bool is_read = fd >= 0 && pread(fd, block, sizeof block, 0) >= 0;
     enum probe probe = is_read                      ? PROBE_READ
                        : disk_read_is_damage(errno) ? PROBE_FAILED

@@ -36,8 +36,9 @@ enum err disk_read_around(int fd, const char *directory, uint64_t offset, void *
  * bad sector fails every read of its folio until that leaves the page cache. */
 void disk_read_forget(int fd, uint64_t offset, size_t length);
 /* Before a read of these whole blocks that has to come from the device. Drops them from the page
- * cache, unless `fd` has O_DIRECT and the file system honours that for them. */
-void disk_read_bypass_cache(int fd, uint64_t offset, size_t length);
+ * cache, unless `fd` has O_DIRECT and the file system honours that for them. Overwrites `into`,
+ * the memory of that read. */
+void disk_read_bypass_cache(int fd, uint64_t offset, void *into, size_t length);
 /* After ERR_SHORTAGE: sleeps a little. False: it has lasted 5 s. *attempt begins at 0. */
 bool disk_read_wait(unsigned *attempt);
 

@@ -189,7 +189,8 @@ static int refusal_of(int fd, uint64_t offset, size_t length, bool *ret_is_file_
  * contains the block. False: the block was not found. */
 static bool find_block(const struct read *read, struct range *range)
 {
-    _Alignas(DISK_BLOCK_BYTES) uint8_t bytes[DISK_BLOCK_BYTES];
+    /* Written to, for the reason that disk_read_bypass_cache gives. */
+    _Alignas(DISK_BLOCK_BYTES) uint8_t bytes[DISK_BLOCK_BYTES] = {0};
     char path[32];
     text_format(path, sizeof path, "/proc/self/fd/%d", read->fd);
     int fd = open(path, O_RDONLY | O_CLOEXEC | O_DIRECT);

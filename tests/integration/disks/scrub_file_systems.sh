@@ -42,8 +42,9 @@ try() { # TYPE MOUNT_OPTIONS STATUSES: of a scrub after the damage, as a regular
     fi
     mounts+=("$disk")
     found 1
-    start node-1 "$disk/node" "$bin/catena-node" --id "$node" --dir "$disk/node" --cluster "$cluster_uuid" \
-        --masters "$CATENA_MASTERS"
+    # Large buffers are always new pages, into which btrfs does not read directly unless they were written to.
+    start node-1 "$disk/node" env MALLOC_MMAP_THRESHOLD_=65536 MALLOC_TOP_PAD_=0 \
+        "$bin/catena-node" --id "$node" --dir "$disk/node" --cluster "$cluster_uuid" --masters "$CATENA_MASTERS"
     "$catena" admin init --chains 1 --replicas 1 >/dev/null || die "init"
     healthy
     { "$catena" mb --quiet data && "$catena" put --quiet "$work/value" data/value; } || die "put"
