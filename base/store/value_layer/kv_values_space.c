@@ -10,7 +10,7 @@ enum { RECORDS_BYTES_MAX = 1 << 20 }; /* about what a step of collection writes 
 static uint64_t collection_bytes(void *context)
 {
     const struct kv_values *values = context;
-    uint64_t segment_bytes = value_log_segment_bytes(values->log);
+    uint64_t segment_bytes = value_log_largest_bytes(values->log);
     uint64_t live_bytes = value_log_live_bytes(values->log);
     return segment_bytes < live_bytes ? segment_bytes : live_bytes;
 }

@@ -158,7 +158,9 @@ char *value_log_segment_path(const char *directory, uint64_t id, char path[PATH_
 bool value_log_waits_for_rows(const struct value_log *log);
 bool value_log_waits(const struct value_log *log);
 uint64_t value_log_segment_bytes(const struct value_log *log);
-/* These two are for any thread. */
+/* These three are for any thread. The largest segment that collection may have to copy can be one
+ * from a start that saw a larger disk. */
+uint64_t value_log_largest_bytes(const struct value_log *log);
 struct value_log_stats value_log_stats(const struct value_log *log);
 uint64_t value_log_live_bytes(const struct value_log *log);
 
@@ -189,8 +191,8 @@ enum { VALUE_LOG_SHARE_MAX = 256 };
 /* The garbage that only collection can free: not in segments that are pinned or about to go. */
 uint64_t value_log_garbage_bytes(const struct value_log *log);
 /* Unless a segment is being collected, chooses a sealed one of which at least 1/share is garbage:
- * by garbage and age, or with VALUE_LOG_SHARE_MAX the emptiest. Returns whether one is chosen now.
- */
+ * by garbage and age, or with VALUE_LOG_SHARE_MAX the emptiest. Failing that, it chooses one that
+ * is too large for the disk. Returns whether one is chosen now. */
 bool value_log_choose(struct value_log *log, unsigned share);
 /* Gives up the segment being collected; it can be chosen again. */
 void value_log_collect_cancel(struct value_log *log);

@@ -1,5 +1,6 @@
 /* Choosing the segment to collect, and what follows from a walk through it. */
 #include "base/contract.h"
+#include "base/generic/u64.h"
 #include "base/store/value_log/value_log_internal.h"
 
 uint64_t value_log_garbage_bytes(const struct value_log *log)
@@ -31,19 +32,28 @@ static unsigned best_rank(const struct value_log *log, unsigned share)
     return best;
 }
 
+static void begin_collection(struct value_log *log, struct segment *segment, unsigned rank)
+{
+    log->collection = (struct collection){.walk = log->collection.walk, .rank = rank};
+    segment_walk_begin(&log->collection.walk, segment, 0);
+}
+
 bool value_log_choose(struct value_log *log, unsigned share)
 {
     PRE(share > 0 && share <= VALUE_LOG_SHARE_MAX);
-    struct collection *collection = &log->collection;
-    if (collection->walk.segment != NULL)
+    if (log->collection.walk.segment != NULL)
         return true;
     unsigned rank = best_rank(log, share);
-    if (rank == 0)
-        return false;
-    *collection = (struct collection){.walk = collection->walk, .rank = rank};
-    segment_walk_begin(&collection->walk, CONTAINER_OF(log->ranks[rank].next, struct segment, node),
-                       0);
-    return true;
+    if (rank > 0)
+        begin_collection(log, CONTAINER_OF(log->ranks[rank].next, struct segment, node), rank);
+    else if (log->largest_bytes > log->oversized_bytes)
+        begin_collection(log, log->largest, 0);
+    return log->collection.walk.segment != NULL;
+}
+
+uint64_t value_log_largest_bytes(const struct value_log *log)
+{
+    return u64_max(log->segment_bytes, log->largest_bytes);
 }
 
 void value_log_collect_cancel(struct value_log *log)

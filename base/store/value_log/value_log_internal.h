@@ -100,6 +100,7 @@ struct value_log {
     const char *listed_directory; /* for disk_read.h: `directory`, or NULL if its listing failed */
     char *real_directory;         /* absolute, without links; NULL: not known */
     uint64_t segment_bytes;
+    uint64_t oversized_bytes; /* a larger segment is rewritten, even without garbage */
     struct value_log_system system;
     enum err latched;
 
@@ -109,6 +110,8 @@ struct value_log {
     uint64_t next_id;
     struct list_node fresh;                          /* sealed, and perhaps not yet counted */
     struct list_node ranks[VALUE_LOG_SHARE_MAX + 1]; /* sealed, by their share of garbage */
+    struct segment *largest;                         /* of those in `ranks`, or NULL */
+    _Atomic uint64_t largest_bytes;                  /* its size; other threads read it */
     struct list_node dead;
     struct list_node leaving;
     uint64_t dying_bytes;                          /* of the segments in these two lists */

@@ -11,6 +11,7 @@
 
 #include "base/buf.h"
 #include "base/contract.h"
+#include "base/generic/u64.h"
 #include "base/store/space/kv_space.h"
 #include "base/store/value_log/value_log_internal.h"
 #include "base/system/disk_read.h"
@@ -20,7 +21,8 @@
 enum {
     SEGMENT_BYTES_DEFAULT = 64 << 20,
     SEGMENT_BYTES_MIN = 1 << 20,
-    SEGMENTS_PER_DISK = 64, /* at least: what one holds back is a small part of the disk */
+    SEGMENTS_PER_DISK = 64,  /* at least: what one holds back is a small part of the disk */
+    OVERSIZED_PER_DISK = 16, /* the ballast holds two of the largest, so such a one is rewritten */
     SEGMENT_BYTES_MAX = 1 << 30,
     SEGMENTS_PER_LARGE_DISK = 16384, /* a start lists them, also on a hard disk */
     OPEN_FILES_DEFAULT = 64,
@@ -143,8 +145,11 @@ enum err value_log_open(const struct value_log_options *options, struct value_lo
     enum err err = directory_make(options->directory);
     if (err == ERR_OK && log->segment_bytes == 0)
         log->segment_bytes = segment_bytes_default(options->directory);
-    if (err == ERR_OK)
+    if (err == ERR_OK) {
+        log->oversized_bytes = u64_max(
+            kv_space_sizing_bytes(options->directory) / OVERSIZED_PER_DISK, 2 * log->segment_bytes);
         err = find_segments(log);
+    }
     if (err == ERR_IO && options->is_only_read) {
         log->listed_directory = NULL;
         err = ERR_OK;

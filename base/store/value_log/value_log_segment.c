@@ -126,6 +126,20 @@ static uint16_t rank_of(const struct segment *segment)
                       segment->bytes);
 }
 
+static void offer_as_largest(struct value_log *log, struct segment *segment)
+{
+    if (log->largest == NULL || segment->bytes > log->largest->bytes)
+        log->largest = segment;
+}
+
+static void find_largest(struct value_log *log)
+{
+    log->largest = NULL;
+    for (unsigned rank = 0; rank < ARRAY_COUNT(log->ranks); rank++)
+        LIST_FOREACH (node, &log->ranks[rank])
+            offer_as_largest(log, CONTAINER_OF(node, struct segment, node));
+}
+
 void segment_settle(struct value_log *log, struct segment *segment)
 {
     if (segment->state != SEGMENT_SEALED)
@@ -137,16 +151,22 @@ void segment_settle(struct value_log *log, struct segment *segment)
                                 ? segment->bytes - segment->live_bytes
                                 : 0;
     log->pinned_bytes += segment->pinned_bytes;
-    if (segment->live_bytes == 0 && !segment->is_unverified) {
+    bool is_dead = segment->live_bytes == 0 && !segment->is_unverified;
+    if (is_dead) {
         if (log->collection.walk.segment == segment)
             log->collection.walk.segment = NULL;
         list_append(&log->dead, &segment->node);
         log->dying_bytes += segment->bytes;
         segment->state = SEGMENT_DEAD;
-    } else if (!segment->is_kept && !is_pinned) {
+    }
+    if (!is_dead && !segment->is_kept && !is_pinned) {
         /* Within a rank, the segment that has not changed for longest comes first. */
         list_append(&log->ranks[rank_of(segment)], &segment->node);
+        offer_as_largest(log, segment);
+    } else if (segment == log->largest) {
+        find_largest(log);
     }
+    log->largest_bytes = log->largest == NULL ? 0 : log->largest->bytes;
 }
 
 void value_log_note_links(struct value_log *log)

@@ -74,7 +74,17 @@ check_batches() { # BUCKET: the first and the last
     done
 }
 remove_all() { "$catena" rm -q -r full/ >/dev/null || die "rm at the quota"; }
-stayed_up() { ! grep -E 'event=(halted|store_write_failed)|no space left for' "$work/node-1.log" || complain "a write failed"; }
+# A quota below a segment's size is found by preallocating the first one. A larger quota is found by whichever write
+# meets it, which may be RocksDB's and costs one restart (D165).
+stayed_up() {
+    local skipped_starts=0
+    if [ "$kind" = snapshot ]; then
+        skipped_starts=1
+        [ "$(grep -c 'event=started' "$work/node-1.log")" -eq 2 ] || complain "the node did not restart exactly once"
+    fi
+    ! awk -v skipped="$skipped_starts" '/event=started/ { starts++ } !skipped || starts > skipped' "$work/node-1.log" |
+        grep -E 'event=(halted|store_write_failed)|no space left for' || complain "a write failed"
+}
 take_last_byte() { dd if=/dev/zero of="$disk/foreign" bs=16k oflag=append conv=notrunc status=none 2>/dev/null; }
 take_all_that_is_released() { # SECONDS: longer than the node needs to notice, and to shrink its ballast
     local end=$((SECONDS + $1))
@@ -101,8 +111,9 @@ fi
 fill $((quota_mib / 4))
 stayed_up
 check_batches full
-# The quota is smaller than a segment for the whole disk. One that took much of it could never be collected.
-[ "$kind" = snapshot ] || [ -z "$(find "$disk" -name '*.seg' -size +8M)" ] || complain "a segment is too large for the quota"
+# The first segment was sized for the whole disk. One that took much of the quota could never be collected.
+has_small_segments() { [ -z "$(find "$disk" -name '*.seg' -size +8M)" ]; }
+until_true 30 "that no segment is too large for the quota" has_small_segments
 
 if [ "$kind" = snapshot ]; then
     "$catena" snapshot create full kept >/dev/null || die "snapshot create"

@@ -1,5 +1,8 @@
 /* The bounds on the value log's garbage, and what keeping them costs. */
+#include <sys/resource.h>
+
 #include "base/prng.h"
+#include "base/store/space/kv_ballast.h"
 #include "tests/unit/base/suite.h"
 #include "tests/unit/store/values_store.h"
 
@@ -163,6 +166,57 @@ START_TEST(a_long_scan_does_not_make_collection_fill_the_disk)
 }
 END_TEST
 
-SUITE_MAIN("kv_values_collect", a_long_scan_does_not_make_collection_fill_the_disk,
+/* ---- a segment from a start that saw a larger disk, as before a quota was found ---- */
+
+enum { OLD_VALUES = 80, OLD_BYTES = OLD_VALUES * SEGMENT_BYTES };
+
+/* A limit on the size of files makes the store take its disk for 16 times that size. */
+static void reopen_with_old_segment(rlim_t file_bytes_max)
+{
+    new_directory();
+    stores_counts = true;
+    struct kv_store_options options = options_with(families);
+    options.segment_bytes = 2ull * OLD_BYTES;
+    ck_assert_int_eq(kv_store_open(&options, &store, NULL, 0), ERR_OK);
+    for (unsigned i = 0; i < OLD_VALUES; i++)
+        put(store, i, 1, SEGMENT_BYTES);
+    ck_assert_int_eq(kv_store_flush(store, NULL, 0), ERR_OK);
+    kv_store_close(store);
+    ck_assert_int_eq(setrlimit(RLIMIT_FSIZE, &(struct rlimit){file_bytes_max, file_bytes_max}), 0);
+    store = must_open();
+    ck_assert_uint_eq(kv_store_values(store).segments, 1);
+}
+
+static uint64_t reserved_bytes(void)
+{
+    kv_store_tend(store);
+    return kv_store_reserve_bytes(store) + kv_ballast_bytes(directory);
+}
+
+START_TEST(space_is_reserved_for_collecting_the_largest_segment)
+{
+    reopen_with_old_segment(OLD_BYTES + OLD_BYTES / 4);
+    collect_all(store);
+    ck_assert_uint_eq(kv_store_values(store).collected_bytes, 0);
+    ck_assert_uint_ge(reserved_bytes(), 2ull * OLD_BYTES);
+    end();
+}
+END_TEST
+
+START_TEST(a_segment_that_is_too_large_for_the_disk_is_rewritten_without_garbage)
+{
+    reopen_with_old_segment(OLD_BYTES - OLD_BYTES / 5);
+    collect_all(store);
+    ck_assert_uint_ge(kv_store_values(store).segments, OLD_VALUES);
+    ck_assert_uint_lt(reserved_bytes(), OLD_BYTES);
+    for (unsigned i = 0; i < OLD_VALUES; i++)
+        expect(store, i, 1);
+    end();
+}
+END_TEST
+
+SUITE_MAIN("kv_values_collect", space_is_reserved_for_collecting_the_largest_segment,
+           a_segment_that_is_too_large_for_the_disk_is_rewritten_without_garbage,
+           a_long_scan_does_not_make_collection_fill_the_disk,
            garbage_is_bounded_under_load_and_at_rest, survivors_share_no_segment_with_new_values,
            a_slow_disk_does_not_hold_a_write_for_a_second)
