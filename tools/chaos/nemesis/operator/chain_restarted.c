@@ -6,6 +6,7 @@
 #include "tools/chaos/nemesis/nemesis.h"
 #include "tools/chaos/rig/probe.h"
 #include "tools/chaos/rig/rig_coding.h"
+#include "tools/shared/cluster_view.h"
 
 enum {
     KEPT,     /* written before the stale replica left */
@@ -100,6 +101,26 @@ static bool has_coded_more(struct rig *rig, void *before)
     return coded_bytes(rig) > *(const uint64_t *)before;
 }
 
+/* A joiner may become a replica while the others are killed, and would keep the chain up. */
+static bool take_replicas_away(struct rig *rig, void *unused)
+{
+    uint32_t nodes[RIG_NODES_MAX];
+    const struct catena_cluster *cluster = rig_ask(rig);
+    bool is_down = cluster != NULL && chain < cluster->chain_count &&
+                   !view_chain_lives(cluster, &cluster->chains[chain]);
+    size_t count = probe_locate(rig, &objects[MISSED], &chain, nodes);
+    (void)unused;
+    for (size_t i = 0; i < count; i++) {
+        struct host *node = rig_node(rig, nodes[i]);
+        if (node->is_taken_away)
+            continue;
+        node->is_taken_away = true;
+        rig_kill(rig, node);
+        is_down = false;
+    }
+    return is_down && count > 0;
+}
+
 /* One replica leaves, the others take more writes and leave too. Returns the first; NULL if there
  * were no such writes. Nobody starts any of them again while `is_taken_away` is set. */
 static struct host *make_stale_copy(struct rig *rig)
@@ -119,12 +140,7 @@ static struct host *make_stale_copy(struct rig *rig)
     }
     if (rig->with_coding) /* so that the restart loses fragments too, if coding can go on */
         (void)rig_until(rig, CODING_US, has_coded_more, &coded);
-    count = probe_locate(rig, &objects[MISSED], &chain, nodes);
-    for (size_t i = 0; i < count; i++) {
-        rig_node(rig, nodes[i])->is_taken_away = true;
-        rig_kill(rig, rig_node(rig, nodes[i]));
-    }
-    return count == 0 ? NULL : stale;
+    return rig_until(rig, LIMIT_US, take_replicas_away, NULL) ? stale : NULL;
 }
 
 static void restart(struct rig *rig, struct host *stale)
