@@ -140,7 +140,10 @@ static struct host *make_stale_copy(struct rig *rig)
     }
     if (rig->with_coding) /* so that the restart loses fragments too, if coding can go on */
         (void)rig_until(rig, CODING_US, has_coded_more, &coded);
-    return rig_until(rig, LIMIT_US, take_replicas_away, NULL) ? stale : NULL;
+    bool is_down = rig_until(rig, LIMIT_US, take_replicas_away, NULL);
+    (void)rig_expect(rig, PROMISE_ORDERS, is_down,
+                     "chain %u is not reported as down after its replicas were killed", chain);
+    return stale;
 }
 
 static void restart(struct rig *rig, struct host *stale)
