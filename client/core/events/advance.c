@@ -135,7 +135,7 @@ static bool is_in_order(struct cl_core *core, struct op *op, const struct cl_row
     }
     if (upload_may_send(op, row->members[0].node))
         return true;
-    op_wait(op, OP_WAIT_ORDER);
+    upload_wait_in_order(op);
     return false;
 }
 

@@ -390,6 +390,5 @@ bool window_excuses(struct cl_core *core, struct op *op)
         return false;
     }
     op->in.deadline_us = deadline_us;
-    op->has_waited = op->has_waited || (is_unsent && is_chunk(op));
     return true;
 }

@@ -109,13 +109,19 @@ bool upload_may_send(const struct op *op, uint32_t target)
            (op != op->upload->commit || op->upload->phase != COMMIT_WAITS);
 }
 
+void upload_wait_in_order(struct op *op)
+{
+    op_wait(op, OP_WAIT_ORDER);
+    op->has_waited = op != op->upload->commit;
+}
+
 /* Go back: the head refuses a gap, so what follows a failed chunk is sent after it, in order. */
 void upload_hold_later_stages(struct op *op)
 {
     if (op->upload == NULL)
         return;
     for (struct op *later = stage_after(op); later != NULL; later = stage_after(later)) {
-        op_wait(later, OP_WAIT_ORDER);
+        upload_wait_in_order(later);
         later->is_behind_gap = true;
     }
 }

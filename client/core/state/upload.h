@@ -28,6 +28,9 @@ void upload_follow(struct cl_core *core, struct op *op);
 void upload_leave(struct cl_core *core, struct op *op, enum err err);
 /* True if no earlier chunk is pending, or the one before was sent to the same node. */
 bool upload_may_send(const struct op *op, uint32_t target);
+/* It waits for the chunk before it. As after a wait for the window, a chunk's timeout then begins
+ * when it is sent. */
+void upload_wait_in_order(struct op *op);
 /* A STAGE has failed: those behind it wait for it again. One that is in flight is sent again only
  * once the head has refused it, too. */
 void upload_hold_later_stages(struct op *op);

@@ -11,17 +11,22 @@ enum {
 static struct buf *chunk;
 
 /* Chunk `index` of upload `upload`; number = upload * 100 + index. */
-static void stage(struct bench *b, uint32_t upload, uint32_t index)
+static void stage_payload(struct bench *b, uint32_t upload, uint32_t index, struct buf *payload)
 {
-    if (chunk == NULL)
-        chunk = buf_new(BOUND_CHUNK_BYTES);
     bench_submit(b, (struct cl_submit){.kind = CL_OP_STAGE,
                                        .op = upload * 100 + index,
                                        .key = slice_of_text("film"),
                                        .upload = {upload, 1},
                                        .index = index,
-                                       .payload = chunk,
+                                       .payload = payload,
                                        .deadline_us = b->now_us + 10 * SECOND});
+}
+
+static void stage(struct bench *b, uint32_t upload, uint32_t index)
+{
+    if (chunk == NULL)
+        chunk = buf_new(BOUND_CHUNK_BYTES);
+    stage_payload(b, upload, index, chunk);
 }
 
 static uint64_t upload_of(const struct bench_sent *sent)
@@ -137,6 +142,51 @@ START_TEST(a_chunk_is_not_late_while_others_go_before_it)
             bench_advance(b, 2900000); /* before the copy would be repeated */
     }
     bench_free(b);
+}
+END_TEST
+
+struct slow_head {
+    uint64_t commit_us;     /* It answers all chunks that it has, at this interval. */
+    uint32_t refused_round; /* In this round it answers BUSY. 0: in none. */
+};
+
+static void expect_all_staged(struct slow_head head, uint32_t uploads, uint32_t chunk_bytes)
+{
+    enum { CHUNKS = 32, ROUNDS_MAX = 200 };
+    struct bench *b = bench_new();
+    struct buf *payload = buf_new(chunk_bytes);
+    for (uint32_t i = 0; i < uploads * CHUNKS; i++)
+        stage_payload(b, 1 + (i / CHUNKS), i % CHUNKS, payload);
+    for (uint32_t round = 1; round <= ROUNDS_MAX && b->done_count < uploads * CHUNKS; round++) {
+        bench_advance(b, head.commit_us);
+        for (uint32_t waiting = count_sent(b, WIRE_STAGE); waiting > 0; waiting--) {
+            if (round == head.refused_round)
+                answer_refused(b, expect_sent(b, WIRE_STAGE), ERR_BUSY, NULL);
+            else
+                answer_updated(b, expect_sent(b, WIRE_STAGE), ERR_OK);
+        }
+    }
+    ck_assert_uint_eq(b->done_count, (uint64_t)uploads * CHUNKS);
+    for (uint32_t i = 0; i < b->done_count; i++)
+        ck_assert_msg(b->done[i].err == ERR_OK,
+                      "%u uploads in chunks of %u, commits of %u us, BUSY in round %u: %s", uploads,
+                      chunk_bytes, (unsigned)head.commit_us, head.refused_round, b->done[i].text);
+    bench_free(b);
+    buf_unref(payload);
+}
+
+/* Some chunks leave just before the deadline that they were submitted with. */
+START_TEST(no_chunk_times_out_at_a_head_that_keeps_committing)
+{
+    for (uint64_t commit_us = 700000; commit_us <= 2300000; commit_us += 400000) {
+        for (uint32_t refused_round = 0; refused_round <= 6; refused_round += 3) {
+            const struct slow_head head = {commit_us, refused_round};
+            for (uint32_t bytes = BOUND_CHUNK_BYTES / 4; bytes <= BOUND_CHUNK_BYTES; bytes *= 2) {
+                expect_all_staged(head, 1, bytes);
+                expect_all_staged(head, 3, bytes);
+            }
+        }
+    }
 }
 END_TEST
 
@@ -276,6 +326,7 @@ SUITE_MAIN("cl_window", at_a_disk_uploads_take_turns_of_many_chunks,
            uploads_that_share_a_slow_link_send_one_chunk_at_a_time,
            what_is_beyond_the_window_waits_and_small_requests_pass_by,
            transfers_take_turns_by_chunks, a_chunk_is_not_late_while_others_go_before_it,
-           the_line_takes_none_of_a_chunks_time, a_chain_that_is_never_ready_is_told_in_time,
+           no_chunk_times_out_at_a_head_that_keeps_committing, the_line_takes_none_of_a_chunks_time,
+           a_chain_that_is_never_ready_is_told_in_time,
            a_retry_in_flight_at_the_deadline_does_not_hide_the_refusals,
            a_silent_server_is_told_in_the_usual_time, a_lost_connection_leaves_nobody_waiting)
