@@ -6,6 +6,7 @@
 #include "base/generic/u64.h"
 #include "tests/sim/check/check_torn.h"
 #include "tests/sim/deletion/deletions.h"
+#include "tests/sim/deletion/losses.h"
 #include "tests/sim/deletion/orders.h"
 #include "tests/sim/fault/faults.h"
 #include "tests/sim/sim.h"
@@ -276,7 +277,8 @@ void disk_crash(struct sim_disk *disk)
     for (node = disk->queue.next; node != &disk->queue && world_once_in(world, 2);
          node = node->next)
         apply(disk, CONTAINER_OF(node, struct disk_write, node));
-    while (!list_is_empty(&disk->queue))
+    uint64_t first_queued = next;
+    for (; !list_is_empty(&disk->queue); first_queued--)
         drop_first(disk);
     disk->in_group = 0;
     disk->group++;
@@ -284,4 +286,6 @@ void disk_crash(struct sim_disk *disk)
     size_t kept = world_draw(world, 0, unsynced);
     kv_memory_crash(disk->store, kept);
     keep_batches(disk, disk->applied - (unsynced - kept), next);
+    if (disk->process->kind == SIM_NODE && first_queued < next)
+        losses_note_interrupted(disk->process, u64_max(first_queued, disk->applied + 1));
 }

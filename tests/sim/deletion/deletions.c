@@ -426,7 +426,7 @@ static bool is_to_be_judged(const struct sim_process *node, const struct kv_op *
 void deletions_judge(const struct sim_process *node, const struct kv_batch *batch, uint64_t number)
 {
     orders_observe_batch(node, batch, number);
-    losses_observe_batch(node, batch);
+    losses_observe_batch(node, batch, number);
     histories_observe_batch(node, batch);
     all.counts.judged[DELETION_SET_ASIDE_COPY] += preserved_observe(node);
     if (restarts_count() > 0) {

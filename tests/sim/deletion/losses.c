@@ -14,10 +14,16 @@
 
 enum { REPORT_US = 3000000, CHAIN_BYTES = 4 };
 
+struct damage {
+    uint64_t known_us; /* UINT64_MAX while it has no mark */
+    uint64_t batch;    /* the number of the batch with the mark */
+    uint32_t disk;
+};
+
 static struct {
     struct world *world;
     uint64_t disks_us[SIM_NODES_MAX + 1]; /* the latest loss of each; 0: none */
-    struct map rows;                      /* hash -> since when it is known, or UINT64_MAX */
+    struct map rows;                      /* hash -> struct damage */
 } all;
 
 void losses_init(struct world *world)
@@ -29,8 +35,8 @@ void losses_init(struct world *world)
 void losses_release(void)
 {
     size_t cursor = 0;
-    for (void *time_us; (time_us = map_next(&all.rows, &cursor, NULL)) != NULL;)
-        mem_free(time_us);
+    for (void *damage; (damage = map_next(&all.rows, &cursor, NULL)) != NULL;)
+        mem_free(damage);
     map_release(&all.rows);
     memset(&all, 0, sizeof all);
 }
@@ -49,19 +55,34 @@ void losses_note_disk(const struct sim_process *node)
 
 void losses_note_row(const struct sim_process *node, unsigned family, struct slice key)
 {
-    uint64_t *known_us = mem_alloc(sizeof *known_us);
-    *known_us = UINT64_MAX;
-    mem_free(map_put(&all.rows, hash_of(node, family, key), known_us));
+    struct damage *damage = mem_alloc(sizeof *damage);
+    *damage = (struct damage){.known_us = UINT64_MAX, .disk = sim_node_identity(node)};
+    mem_free(map_put(&all.rows, hash_of(node, family, key), damage));
 }
 
-static void note_mark(const struct sim_process *node, struct slice key)
+static void note_mark(const struct sim_process *node, struct slice key, uint64_t batch)
 {
-    uint64_t *known_us = map_get(&all.rows, hash_of(node, CN_FAMILY_CHUNKS, key));
-    if (known_us != NULL && *known_us == UINT64_MAX)
-        *known_us = all.world->now_us;
+    struct damage *damage = map_get(&all.rows, hash_of(node, CN_FAMILY_CHUNKS, key));
+    if (damage != NULL && damage->known_us == UINT64_MAX) {
+        damage->known_us = all.world->now_us;
+        damage->batch = batch;
+    }
 }
 
-void losses_observe_batch(const struct sim_process *node, const struct kv_batch *batch)
+void losses_note_interrupted(const struct sim_process *node, uint64_t first)
+{
+    size_t cursor = 0;
+    for (struct damage *damage; (damage = map_next(&all.rows, &cursor, NULL)) != NULL;) {
+        if (damage->known_us == UINT64_MAX || damage->disk != sim_node_identity(node) ||
+            damage->batch < first)
+            continue;
+        world_trace(all.world, "judge: the crash of %s interrupts the write of a mark", node->name);
+        damage->known_us = UINT64_MAX;
+    }
+}
+
+void losses_observe_batch(const struct sim_process *node, const struct kv_batch *batch,
+                          uint64_t number)
 {
     for (size_t i = 0; all.rows.count > 0 && i < batch->count; i++) {
         const struct kv_op *op = &batch->ops[i];
@@ -70,9 +91,9 @@ void losses_observe_batch(const struct sim_process *node, const struct kv_batch 
             continue;
         if (cn_bad_key_decode(op->key, &name)) {
             struct cn_key key = cn_key_chunk(name.chain, name.upload, name.index);
-            note_mark(node, cn_key_slice(&key));
+            note_mark(node, cn_key_slice(&key), number);
         } else if (op->key.length == CN_SCOPE_STRIPE && bytes_get_u32(op->key.data) == CN_WANTED) {
-            note_mark(node, op->key);
+            note_mark(node, op->key, number);
         }
     }
 }
@@ -101,6 +122,6 @@ bool losses_excuse(const struct order *order, const struct sim_process *node, un
     if ((order->successors >> id & 1U) != 0 && all.disks_us[id] != 0 &&
         excused(EXCUSE_LATE_DISK_LOSS, is_news(order, all.disks_us[id])))
         return true;
-    const uint64_t *known_us = map_get(&all.rows, hash_of(node, family, key));
-    return known_us != NULL && excused(EXCUSE_UNKNOWN_DAMAGE, is_news(order, *known_us));
+    const struct damage *damage = map_get(&all.rows, hash_of(node, family, key));
+    return damage != NULL && excused(EXCUSE_UNKNOWN_DAMAGE, is_news(order, damage->known_us));
 }

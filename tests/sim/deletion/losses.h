@@ -17,7 +17,11 @@ void losses_release(void);
 void losses_note_disk(const struct sim_process *node);
 void losses_note_row(const struct sim_process *node, unsigned family, struct slice key);
 /* Notes the marks. */
-void losses_observe_batch(const struct sim_process *node, const struct kv_batch *batch);
+void losses_observe_batch(const struct sim_process *node, const struct kv_batch *batch,
+                          uint64_t number);
+/* A crash has lost the batches from number `first` on while the disk was still writing them, so
+ * their marks were never stored. A mark that was written without a sync, and then lost, counts. */
+void losses_note_interrupted(const struct sim_process *node, uint64_t first);
 
 /* Fails the world if a chunk is repaired that nothing can have damaged. The repair would hide that
  * a replica had lost it. */
