@@ -458,6 +458,8 @@ advice() {
     until_true 120 "the chain lists its objects again" lists
     for id in 2 3; do start_small "$id"; done
     until_true 60 "the other replicas are set aside" has_unreadable_copies
+    # Until both nodes serve, each may restart to rebuild its store, and recover would exit with 6.
+    until_true 120 "the corrupt copies keep no node out" has_three_replicas
     exits 8 admin recover --dry-run
     exits 8 admin recover
     says 'discard CHAIN --yes --force'
@@ -465,7 +467,6 @@ advice() {
     ! status_says ': given up: .* -- repaired$' || complain "records that were given up are called repaired"
     status_is '[.scrubs[] | select(.node == 1) | .damages[].repair] | index("given-up") and (index("repaired") | not)' ||
         complain "the JSON calls records that were given up repaired"
-    until_true 120 "the corrupt copies keep no node out" has_three_replicas
     exits 8 admin scrub 2 --wait
     until_true 20 "status names the way out" status_says 'NOT REPAIRED.*catena admin discard'
     exits 9 status --check
