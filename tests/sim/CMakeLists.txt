@@ -212,9 +212,12 @@ foreach(seed 7000000655 7000105049 7200005779 7240000284 7240004978 7240006556 7
   add_test(NAME sim_seed_${seed} COMMAND catena-sim --seed ${seed} --events restart-from,split --splits)
   set_tests_properties(sim_seed_${seed} PROPERTIES TIMEOUT 120 LABELS sim)
 endforeach()
-# A bad sector stalls the write of its own mark until a power cut, so no order can know of the damage.
-add_test(NAME sim_seed_3471449201 COMMAND catena-sim --seed 3471449201)
-set_tests_properties(sim_seed_3471449201 PROPERTIES TIMEOUT 120 LABELS sim)
+# In 3471449201 a bad sector stalls the write of its own mark until a power cut, so no order can know of the damage.
+# In 3268051054 a scrub clears the only replica while its resync waits for a scan.
+foreach(seed 3471449201 3268051054)
+  add_test(NAME sim_seed_${seed} COMMAND catena-sim --seed ${seed})
+  set_tests_properties(sim_seed_${seed} PROPERTIES TIMEOUT 120 LABELS sim)
+endforeach()
 # R146: a retired replica has the last intact copy of a chunk. These two worlds notice the planted bugs.
 set(old_copies --old-copies --ticks 20000 --nodes 5)
 set(seeds 5 14)

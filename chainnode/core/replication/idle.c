@@ -49,8 +49,10 @@ void cn_idle_chain(struct cn_core *core, struct cn_chain *chain, bool is_forced)
     if (chain->content.is_relative && cn_is_serving(chain) && cn_sums_are_asked(core) &&
         !chain->proof.is_running)
         cn_proof_want(core, chain); /* the first sum of an old store */
-    if ((chain->proof.is_rotten || chain->proof.suspects_values) && cn_is_serving(chain) &&
-        !chain->proof.is_running)
+    /* R40: a scrub may clear a source, but yields no checksums of ranges for its resync. */
+    bool needs_proof =
+        chain->proof.is_rotten || chain->proof.suspects_values || cn_source_waits_for_proof(chain);
+    if (needs_proof && cn_is_serving(chain) && !chain->proof.is_running)
         cn_proof_want(core, chain);
     if (CN_BAD_CHUNKS(chain)->is_overflowed &&
         CN_BAD_CHUNKS(chain)->count == CN_BAD_CHUNKS(chain)->lost && cn_is_serving(chain) &&

@@ -140,6 +140,28 @@ START_TEST(a_source_that_lost_rows_copies_nothing_and_deletes_nothing)
 }
 END_TEST
 
+/* The scrub comes right after each of the source's first scans. It yields no checksums of ranges,
+ * so the source needs another scan of its own. */
+START_TEST(a_copy_begins_after_a_scrub_has_found_the_source_intact_again)
+{
+    struct world_node *source = &world->nodes[2];
+    put_many(0, 20);
+    cut(2, CN_FAMILY_OBJECTS, row_of(name(7)), ERR_CORRUPT);
+    source->is_verifier_held = true;
+    world_row_push(world, 0, "2", 3);
+    for (int scan = 0; scan <= _i; scan++) {
+        for (unsigned i = 0; i < 1000 && source->verify_token == 0; i++)
+            world_advance(world, 100000);
+        world_verify_now(world, 2);
+    }
+    ck_assert(has_alarmed("ROTTEN"));
+    source->is_verifier_held = false;
+    mend(2);
+    world_scrub(world, 2, 0);
+    ck_assert(is_synced_soon());
+}
+END_TEST
+
 /* The walk was right; what is read later is not. */
 START_TEST(a_range_is_compared_before_it_leaves)
 {
@@ -667,6 +689,7 @@ int main(void)
     tcase_add_test(tests, the_last_copy_is_sound_when_its_rows_are_read_again);
     tcase_add_test(tests, a_walk_that_ends_while_its_member_has_left_is_made_again);
     tcase_add_test(tests, a_copy_that_damage_has_ended_begins_again_when_the_rows_are_whole);
+    tcase_add_loop_test(tests, a_copy_begins_after_a_scrub_has_found_the_source_intact_again, 0, 4);
     tcase_add_test(tests, a_copy_that_was_given_up_is_not_begun_by_a_late_message);
     tcase_add_test(tests, a_store_without_sums_is_counted_once);
     tcase_add_test(tests, a_sum_of_another_position_counts_as_missing);
