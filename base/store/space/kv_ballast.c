@@ -66,25 +66,32 @@ static int grow_file(const char *path, uint64_t held_bytes, uint64_t bytes)
 }
 
 /* btrfs frees an extent only as a whole, and at a quota it refuses to truncate but not to unlink.
- * Another program may take all that is unlinked, so no piece is a large part of the ballast. */
+ * Another program may take all that is unlinked, so each piece is small against those before it,
+ * which remain. */
 static bool needs_pieces(const char *directory)
 {
     struct statfs system;
     return statfs(directory, &system) == 0 && system.f_type == BTRFS_SUPER_MAGIC;
 }
 
+static uint64_t last_piece_bytes_max(const char *directory, struct pieces pieces)
+{
+    uint64_t bytes =
+        needs_pieces(directory) ? (pieces.bytes - pieces.last_bytes) / PIECE_SHARE : UINT64_MAX;
+    return MAX(PIECE_BYTES_MIN, MIN(bytes, kv_space_file_bytes_max()));
+}
+
 static int grow(const char *directory, uint64_t bytes)
 {
     char path[PATH_MAX];
-    uint64_t piece_bytes = needs_pieces(directory) ? bytes / PIECE_SHARE : UINT64_MAX;
-    piece_bytes = MAX(PIECE_BYTES_MIN, MIN(piece_bytes, kv_space_file_bytes_max()));
     struct pieces pieces = pieces_of(directory);
     int number = 0;
     while (number == 0 && pieces.bytes < bytes) {
-        if (pieces.count == 0 || pieces.last_bytes >= piece_bytes) {
+        if (pieces.count == 0 || pieces.last_bytes >= last_piece_bytes_max(directory, pieces)) {
             pieces.count++;
             pieces.last_bytes = 0;
         }
+        uint64_t piece_bytes = last_piece_bytes_max(directory, pieces);
         uint64_t step = MIN(bytes - pieces.bytes, piece_bytes - pieces.last_bytes);
         number = grow_file(path_of(directory, pieces.count - 1, path), pieces.last_bytes,
                            pieces.last_bytes + step);

@@ -412,8 +412,12 @@ bool kv_headroom_wants_flush(struct kv_headroom *headroom)
     if (kv_headroom_spare_bytes(headroom) > 0)
         return false;
     lock(headroom);
+    uint64_t available = free_bytes(headroom);
+    /* Another program has just taken the last byte, and would take the flush's space too. */
+    note_usable(headroom, usable_bytes(headroom));
+    bool is_futile = available < STEP_BYTES && withheld_bytes(headroom) > 0;
     bool is_wanted =
-        (int64_t)free_bytes(headroom) + kv_headroom_spare_bytes(headroom) <= 0 &&
+        !is_futile && (int64_t)available + kv_headroom_spare_bytes(headroom) <= 0 &&
         headroom->flush_bytes >= u64_max(STEP_BYTES, headroom->needed_bytes / FLUSH_SHARE);
     unlock(headroom);
     return is_wanted;

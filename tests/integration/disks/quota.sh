@@ -86,6 +86,10 @@ stayed_up() {
         grep -E 'event=(halted|store_write_failed)|no space left for' || complain "a write failed"
 }
 take_last_byte() { dd if=/dev/zero of="$disk/foreign" bs=16k oflag=append conv=notrunc status=none 2>/dev/null; }
+has_small_pieces() { # each against those before it
+    find "$disk/store" -name 'ballast*' -printf '%f %s\n' | sort -V |
+        awk '$2 > 262144 && $2 > before / 8 { is_large = 1 } { before += $2 } END { exit is_large || !NR }'
+}
 take_all_that_is_released() { # SECONDS: longer than the node needs to notice, and to shrink its ballast
     local end=$((SECONDS + $1))
     while [ $SECONDS -le $end ]; do take_last_byte; done
@@ -164,6 +168,7 @@ rm -f "$disk/foreign"
 # Until the node has noticed that space, it says that it is full, and nothing would be filled.
 [ "$kind" = server ] || until_true 60 "that a put works once the other program's file is gone" put_batch
 fill 0
+[ "$rival" != persistent ] || has_small_pieces || complain "one release could give away much of the ballast"
 if [ "$rival" = persistent ]; then take_all_that_is_released 2; else take_last_byte; fi
 remove_all
 batches=0

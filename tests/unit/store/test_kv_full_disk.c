@@ -251,6 +251,24 @@ START_TEST(a_program_that_takes_all_that_is_released_leaves_room_for_deletions)
 }
 END_TEST
 
+START_TEST(an_idle_flush_waits_while_another_program_is_taking_space)
+{
+    store_mib(20);
+    ck_assert_int_eq(kv_store_flush(store, NULL, 0), ERR_OK);
+    while (kv_store_reserve_bytes(store) > MIB)
+        kv_store_tend(store);
+    change(RECORDS, 20 * PER_MIB, (20 * PER_MIB) + 12, 1, true); /* for the flush */
+    kv_headroom_check(store->headroom);
+    while (kv_headroom_spare_bytes(store->headroom) > -MIB / 2) {
+        ck_assert(kv_headroom_release(store->headroom, 0));
+        leave_free(MIB / 2);
+    }
+    ck_assert(kv_headroom_wants_flush(store->headroom));
+    leave_free(0);
+    ck_assert(!kv_headroom_wants_flush(store->headroom));
+}
+END_TEST
+
 START_TEST(a_restart_on_a_full_disk_leaves_room_for_deletions)
 {
     store_mib(20);
@@ -458,6 +476,7 @@ int main(void)
     tcase_add_test(tcase, writes_wait_for_slow_compactions);
     tcase_add_test(tcase, the_ballast_carries_deletions_on_a_disk_without_a_free_byte);
     tcase_add_test(tcase, a_program_that_takes_all_that_is_released_leaves_room_for_deletions);
+    tcase_add_test(tcase, an_idle_flush_waits_while_another_program_is_taking_space);
     tcase_add_test(tcase, a_restart_on_a_full_disk_leaves_room_for_deletions);
     tcase_add_test(tcase, a_flush_that_does_not_fit_is_put_off);
     tcase_add_test(tcase, a_flush_claims_space_for_the_records_that_are_held_back);
