@@ -18,6 +18,11 @@
 /* Bounds the buffer if a length is corrupt. A larger record is left to the walk. */
 enum { RECORD_BYTES_MAX = 16 << 20 };
 
+struct coverage {
+    uint64_t file_bytes; /* when the segment was last measured */
+    uint64_t end;        /* the values that end by this offset are covered */
+};
+
 struct value_sweep {
     struct value_log *log;
     value_sweep_check_fn *check;
@@ -31,7 +36,7 @@ struct value_sweep {
     size_t capacity;
 
     bool has_mended;
-    struct map covered; /* segment -> uint64_t: the values that end by this offset are covered */
+    struct map covered; /* segment -> struct coverage */
 };
 
 static int compare_descending(const void *a, const void *b)
@@ -90,8 +95,8 @@ void value_sweep_free(struct value_sweep *sweep)
     if (sweep == NULL)
         return;
     size_t cursor = 0;
-    for (uint64_t *end; (end = map_next(&sweep->covered, &cursor, NULL)) != NULL;)
-        mem_free(end);
+    for (void *coverage; (coverage = map_next(&sweep->covered, &cursor, NULL)) != NULL;)
+        mem_free(coverage);
     map_release(&sweep->covered);
     mem_free(sweep->buffer);
     mem_free(sweep->ids);
@@ -176,15 +181,16 @@ uint64_t value_sweep_step(struct value_sweep *sweep, size_t bytes_max)
 /* ---- what it covers ---- */
 
 /* A file that is intact in itself may be too short, or come from another store. So its size counts,
- * and one value is read through its pointer. */
-static uint64_t covered_end(struct value_sweep *sweep, const struct value_pointer *sample,
-                            size_t key_length)
+ * and one value is read through its pointer. Changes nothing unless the file has grown. */
+static void measure(struct value_sweep *sweep, const struct value_pointer *sample,
+                    size_t key_length, struct coverage *coverage)
 {
     const struct value_sweep_state *state = &sweep->state;
     char path[SEGMENT_PATH_BYTES];
     struct stat file;
-    if (stat(segment_path(sweep->log, sample->segment, path), &file) != 0)
-        return 0;
+    if (stat(segment_path(sweep->log, sample->segment, path), &file) != 0 ||
+        (uint64_t)file.st_size <= coverage->file_bytes)
+        return;
     uint64_t end = (uint64_t)file.st_size;
     for (uint32_t i = 0; i < state->suspect_count; i++)
         if (state->suspects[i].segment == sample->segment && state->suspects[i].offset < end)
@@ -192,7 +198,8 @@ static uint64_t covered_end(struct value_sweep *sweep, const struct value_pointe
     uint8_t *value = mem_alloc(sample->length);
     enum err err = value_log_read(sweep->log, sample, key_length, value);
     mem_free(value);
-    return err == ERR_OK ? end : 0;
+    coverage->file_bytes = (uint64_t)file.st_size;
+    coverage->end = err == ERR_OK ? end : 0;
 }
 
 bool value_sweep_covers(struct value_sweep *sweep, const struct value_pointer *pointer,
@@ -200,13 +207,15 @@ bool value_sweep_covers(struct value_sweep *sweep, const struct value_pointer *p
 {
     if (pointer->segment >= sweep->state.next && pointer->segment < sweep->state.end)
         return false;
-    uint64_t *end = map_get(&sweep->covered, pointer->segment);
-    if (end == NULL) {
-        end = mem_alloc(sizeof *end);
-        *end = covered_end(sweep, pointer, key_length);
-        (void)map_put(&sweep->covered, pointer->segment, end);
+    struct coverage *coverage = map_get(&sweep->covered, pointer->segment);
+    if (coverage == NULL) {
+        coverage = mem_calloc(1, sizeof *coverage);
+        (void)map_put(&sweep->covered, pointer->segment, coverage);
     }
-    return pointer->offset + value_log_record_bytes(key_length, pointer->length) <= *end;
+    uint64_t end = pointer->offset + value_log_record_bytes(key_length, pointer->length);
+    if (end > coverage->file_bytes)
+        measure(sweep, pointer, key_length, coverage);
+    return end <= coverage->end;
 }
 
 /* ---- what it does not cover ---- */

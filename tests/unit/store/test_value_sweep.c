@@ -74,8 +74,7 @@ static struct value_sweep *swept(struct value_sweep_state state)
     }
 }
 
-/* Frees the sweep, which may be NULL. */
-static struct found walk(struct value_sweep *sweep)
+static struct found walk_and_keep(struct value_sweep *sweep)
 {
     struct found found = {0};
     struct kv_store_view *view = kv_store_view_open(store, true);
@@ -92,6 +91,13 @@ static struct found walk(struct value_sweep *sweep)
     }
     ck_assert_int_eq(kv_scan_end(&scan), ERR_OK);
     kv_store_view_close(view);
+    return found;
+}
+
+/* Frees the sweep, which may be NULL. */
+static struct found walk(struct value_sweep *sweep)
+{
+    struct found found = walk_and_keep(sweep);
     value_sweep_free(sweep);
     return found;
 }
@@ -204,7 +210,47 @@ START_TEST(segments_may_go_during_a_sweep)
 }
 END_TEST
 
+/* One sweep serves the walks of all chains. The collector's segment grows between them. */
+START_TEST(values_that_are_moved_between_walks_are_not_read)
+{
+    fill(1);
+    struct value_sweep *sweep = swept((struct value_sweep_state){0});
+    /* Twice, to leave the segment that the sweep has found unfinished. */
+    put_many(store, 0, VALUES, 2);
+    put_many(store, 0, VALUES, 3);
+    struct value_place moved = {0};
+    for (unsigned survivor = PER_SEGMENT; survivor < VALUES / 2; survivor += 2 * PER_SEGMENT) {
+        for (unsigned i = survivor - PER_SEGMENT + 1; i < survivor + PER_SEGMENT; i++)
+            if (i != survivor)
+                put(store, i, 4, VALUE_BYTES);
+        collect_all(store);
+        struct value_place place = place_of(survivor);
+        if (survivor > PER_SEGMENT)
+            ck_assert_str_eq(place.file, moved.file);
+        moved = place;
+        struct found found = walk_and_keep(sweep);
+        ck_assert_uint_eq(found.damaged + found.read, 0);
+    }
+    value_sweep_free(sweep);
+    finish();
+}
+END_TEST
+
+START_TEST(a_segment_that_grows_after_a_truncation_is_still_read_behind_the_cut)
+{
+    fill(1);
+    ck_assert_int_eq(truncate(segment, 5 * record_bytes + 100), 0);
+    struct value_sweep *sweep = swept((struct value_sweep_state){0});
+    ck_assert_uint_eq(walk_and_keep(sweep).damaged, PER_SEGMENT - 5);
+    ck_assert_int_eq(truncate(segment, SEGMENT_BYTES), 0);
+    ck_assert_uint_eq(walk(sweep).damaged, PER_SEGMENT - 5);
+    finish();
+}
+END_TEST
+
 SUITE_MAIN("value_sweep", a_corrupt_header_of_a_live_value_is_rewritten,
            intact_values_are_not_read_again, corrupt_values_are_found_also_behind_a_corrupt_header,
            a_truncated_segment_is_found, a_missing_segment_and_one_of_another_store_are_found,
-           after_too_many_suspects_the_walk_reads_the_rest, segments_may_go_during_a_sweep)
+           after_too_many_suspects_the_walk_reads_the_rest, segments_may_go_during_a_sweep,
+           values_that_are_moved_between_walks_are_not_read,
+           a_segment_that_grows_after_a_truncation_is_still_read_behind_the_cut)
