@@ -19,8 +19,8 @@
 enum { RECORD_BYTES_MAX = 16 << 20 };
 
 struct coverage {
-    uint64_t file_bytes; /* when the segment was last measured */
-    uint64_t end;        /* the values that end by this offset are covered */
+    uint64_t end;  /* the values that end by this offset are covered */
+    bool is_final; /* a value was not covered: that the file grows proves nothing any more */
 };
 
 struct value_sweep {
@@ -181,16 +181,15 @@ uint64_t value_sweep_step(struct value_sweep *sweep, size_t bytes_max)
 /* ---- what it covers ---- */
 
 /* A file that is intact in itself may be too short, or come from another store. So its size counts,
- * and one value is read through its pointer. Changes nothing unless the file has grown. */
-static void measure(struct value_sweep *sweep, const struct value_pointer *sample,
-                    size_t key_length, struct coverage *coverage)
+ * and one value is read through its pointer. */
+static uint64_t covered_end(struct value_sweep *sweep, const struct value_pointer *sample,
+                            size_t key_length)
 {
     const struct value_sweep_state *state = &sweep->state;
     char path[SEGMENT_PATH_BYTES];
     struct stat file;
-    if (stat(segment_path(sweep->log, sample->segment, path), &file) != 0 ||
-        (uint64_t)file.st_size <= coverage->file_bytes)
-        return;
+    if (stat(segment_path(sweep->log, sample->segment, path), &file) != 0)
+        return 0;
     uint64_t end = (uint64_t)file.st_size;
     for (uint32_t i = 0; i < state->suspect_count; i++)
         if (state->suspects[i].segment == sample->segment && state->suspects[i].offset < end)
@@ -198,8 +197,7 @@ static void measure(struct value_sweep *sweep, const struct value_pointer *sampl
     uint8_t *value = mem_alloc(sample->length);
     enum err err = value_log_read(sweep->log, sample, key_length, value);
     mem_free(value);
-    coverage->file_bytes = (uint64_t)file.st_size;
-    coverage->end = err == ERR_OK ? end : 0;
+    return err == ERR_OK ? end : 0;
 }
 
 bool value_sweep_covers(struct value_sweep *sweep, const struct value_pointer *pointer,
@@ -213,8 +211,12 @@ bool value_sweep_covers(struct value_sweep *sweep, const struct value_pointer *p
         (void)map_put(&sweep->covered, pointer->segment, coverage);
     }
     uint64_t end = pointer->offset + value_log_record_bytes(key_length, pointer->length);
-    if (end > coverage->file_bytes)
-        measure(sweep, pointer, key_length, coverage);
+    if (end > coverage->end && !coverage->is_final) { /* the collector's segment grows */
+        uint64_t measured = covered_end(sweep, pointer, key_length);
+        coverage->is_final = end > measured;
+        if (measured > coverage->end)
+            coverage->end = measured;
+    }
     return end <= coverage->end;
 }
 

@@ -2,6 +2,7 @@
 #include "base/store/value_log/value_sweep.h"
 
 #include <fcntl.h>
+#include <string.h>
 #include <unistd.h>
 
 #include "base/system/file.h"
@@ -248,9 +249,29 @@ START_TEST(a_segment_that_grows_after_a_truncation_is_still_read_behind_the_cut)
 }
 END_TEST
 
+/* The writer goes on behind the cut, which leaves a hole. */
+START_TEST(a_segment_that_was_too_short_is_not_trusted_when_it_grows)
+{
+    struct buf *whole = NULL;
+    fill(1);
+    ck_assert_int_eq(file_read(segment, SEGMENT_BYTES, &whole), ERR_OK);
+    struct value_sweep *sweep = swept((struct value_sweep_state){0});
+    ck_assert_int_eq(truncate(segment, 5 * record_bytes), 0);
+    ck_assert_uint_eq(walk_and_keep(sweep).damaged, PER_SEGMENT - 5);
+    memset(whole->data + 7 * record_bytes, 0, (size_t)record_bytes);
+    int fd = open(segment, O_WRONLY | O_CLOEXEC);
+    ck_assert_int_eq(pwrite(fd, whole->data, whole->length, 0), (ssize_t)whole->length);
+    close(fd);
+    ck_assert_uint_eq(walk(sweep).damaged, 1);
+    buf_unref(whole);
+    finish();
+}
+END_TEST
+
 SUITE_MAIN("value_sweep", a_corrupt_header_of_a_live_value_is_rewritten,
            intact_values_are_not_read_again, corrupt_values_are_found_also_behind_a_corrupt_header,
            a_truncated_segment_is_found, a_missing_segment_and_one_of_another_store_are_found,
            after_too_many_suspects_the_walk_reads_the_rest, segments_may_go_during_a_sweep,
            values_that_are_moved_between_walks_are_not_read,
-           a_segment_that_grows_after_a_truncation_is_still_read_behind_the_cut)
+           a_segment_that_grows_after_a_truncation_is_still_read_behind_the_cut,
+           a_segment_that_was_too_short_is_not_trusted_when_it_grows)
