@@ -2,8 +2,8 @@
 
 #include "base/bytes.h"
 #include "base/features.h"
-#include "base/generic/u64.h"
 #include "base/hash.h"
+#include "base/kv_gap.h"
 #include "chainnode/core/chunks/purge.h"
 #include "chainnode/core/chunks/references.h"
 #include "chainnode/core/chunks/release.h"
@@ -21,9 +21,11 @@
 #include "chainnode/core/objects/object.h"
 #include "chainnode/core/replica/rotten.h"
 #include "chainnode/core/resync/old_copy.h"
+#include "chainnode/core/resync/sync_pace.h"
 #include "chainnode/core/state/effects.h"
 #include "chainnode/core/state/entry.h"
 #include "chainnode/core/state/keys.h"
+#include "chainnode/core/state/read_time.h"
 #include "chainnode/core/state/record_facts.h"
 #include "chainnode/core/state/rows_log.h"
 #include "chainnode/core/state/state.h"
@@ -37,7 +39,6 @@ enum {
     ROWS_MAX = 256,
     BYTES_PER_ROW = 2048,
     PAUSE_US = 10000,
-    LATE_US = 100000,
     FAILURES_MAX = 3,
     AGAIN_US = 1000000
 };
@@ -81,6 +82,7 @@ static void begin(struct cn_core *core, struct cn_chain *chain)
         .is_swept = !half->is_on_disk,
         .cursor = cn_key_chain(half->is_on_disk ? half->id : chain->id),
         .due_us = core->now_us,
+        .stream = ++core->sync_counter,
     };
     list_init(&twin->taken);
     chain->twin = twin;
@@ -255,20 +257,28 @@ void cn_twin_note_takeover(struct cn_twin *twin, const struct cn_entry *entry)
 
 /* ---- copying ---- */
 
+/* What one step has passed. */
 struct budget {
+    const struct cn_core *core;
+    uint64_t until_us;
     size_t rows;
     size_t bytes;
+    bool is_spent;
 };
 
-static void spend(struct budget *budget, size_t bytes)
+static bool has_passed(const struct budget *budget, size_t rows)
 {
-    budget->rows--;
-    budget->bytes -= bytes < budget->bytes ? bytes : budget->bytes;
+    return budget->rows >= rows || budget->bytes >= rows * BYTES_PER_ROW;
 }
 
-static bool is_spent(const struct budget *budget)
+/* Clients wait for a step's reads (D269). But each step waits for a commit, so none is tiny. */
+static void spend(struct budget *budget, size_t bytes)
 {
-    return budget->rows == 0 || budget->bytes == 0;
+    budget->rows++;
+    budget->bytes += bytes;
+    if (has_passed(budget, ROWS_MAX) ||
+        (has_passed(budget, ROWS_MIN) && cn_read_is_late(budget->core, budget->until_us)))
+        budget->is_spent = true;
 }
 
 /* Every row that is passed is counted, so that the end shows whether the store has hidden some. */
@@ -324,7 +334,7 @@ static enum err copy_rows(struct cn_core *core, struct cn_chain *chain, struct k
     struct cn_key end = cn_key_chain(chain->id + 1);
     struct kv_scan rows =
         kv_scan_begin(&core->kv, family, cn_key_slice(&twin->cursor), cn_key_slice(&end));
-    while (!is_spent(budget) && !twin->has_value && kv_scan_next(&rows)) {
+    while (!budget->is_spent && !twin->has_value && kv_scan_next(&rows)) {
         if (slice_equal(rows.key, cn_key_slice(&twin->cursor)))
             continue;
         bool is_taken;
@@ -342,7 +352,7 @@ static enum err copy_rows(struct cn_core *core, struct cn_chain *chain, struct k
         twin->value = 0;
         twin->chunk.length = 0;
     }
-    bool is_end = !is_spent(budget) && !twin->has_value;
+    bool is_end = !budget->is_spent && !twin->has_value;
     enum err err = kv_scan_end(&rows);
     if (err == ERR_OK && is_end) {
         twin->step++;
@@ -368,7 +378,7 @@ static enum err copy_upload(struct cn_core *core, const struct cn_chain *chain,
     struct cn_key to = cn_key_chunk(chain->id, id, next > chunks.count ? next : chunks.count);
     struct kv_scan rows =
         kv_scan_begin(&core->kv, CN_FAMILY_CHUNKS, cn_key_slice(&twin->chunk), cn_key_slice(&to));
-    while (!is_spent(budget) && cn_bad_scan_next(core, &rows)) {
+    while (!budget->is_spent && cn_bad_scan_next(core, &rows)) {
         bool is_chunk = rows.key.length == CN_CHUNK_KEY_BYTES;
         if (!is_chunk || bytes_get_u32(rows.key.data + 20) != next) {
             rows.err = is_chunk ? ERR_NOT_FOUND : ERR_CORRUPT;
@@ -378,7 +388,7 @@ static enum err copy_upload(struct cn_core *core, const struct cn_chain *chain,
         twin->chunk = cn_key_chunk(chain->id, id, ++next);
         spend(budget, rows.value.length);
     }
-    bool is_end = !is_spent(budget);
+    bool is_end = !budget->is_spent;
     enum err err = kv_scan_end(&rows);
     if (err == ERR_OK && is_end && next < required)
         err = ERR_NOT_FOUND;
@@ -408,7 +418,7 @@ static enum err copy_chunks(struct cn_core *core, const struct cn_chain *chain,
     bool has_more = err == ERR_OK && value != NULL;
     for (uint32_t i = 0; has_more && i < twin->value; i++)
         has_more = cn_references_next(&references, &reference);
-    while (has_more && err == ERR_OK && !is_spent(budget)) {
+    while (has_more && err == ERR_OK && !budget->is_spent) {
         has_more = cn_references_next(&references, &reference);
         if (has_more)
             err = copy_upload(core, chain, reference, reference.count, batch, budget);
@@ -441,9 +451,9 @@ static enum err copy_taken(struct cn_core *core, const struct cn_chain *chain,
 static enum err copy(struct cn_core *core, struct cn_chain *chain, struct kv_batch *batch)
 {
     struct cn_twin *twin = chain->twin;
-    struct budget budget = {.rows = twin->rows, .bytes = twin->rows * BYTES_PER_ROW};
+    struct budget budget = {.core = core, .until_us = cn_read_until_us(core)};
     enum err err = ERR_OK;
-    while (err == ERR_OK && !is_spent(&budget) && cn_twin_family(twin->step) != CN_FAMILY_COUNT) {
+    while (err == ERR_OK && !budget.is_spent && cn_twin_family(twin->step) != CN_FAMILY_COUNT) {
         if (twin->has_value)
             err = copy_chunks(core, chain, batch, &budget);
         else if (!list_is_empty(&twin->taken))
@@ -491,7 +501,6 @@ static enum err sweep(struct cn_core *core, struct cn_chain *chain, struct kv_ba
         return ERR_OK;
     twin->step = 0;
     twin->cursor = cn_key_chain(chain->id);
-    twin->rows = 0;
     twin->is_swept = true;
     twin->begun_lsn = chain->applied.lsn;
     return ERR_OK;
@@ -522,6 +531,16 @@ bool cn_twin_waits(const struct cn_core *core, const struct cn_chain *chain)
            chain->apply_emitted != chain->settled.lsn && !PLANTED(R50_OLDER_ROW_COPIED);
 }
 
+/* Whether the values that follow the cursor are in memory. If not, another thread loads them. */
+static bool is_read_ahead(const struct cn_core *core, const struct cn_chain *chain)
+{
+    const struct cn_twin *twin = chain->twin;
+    struct kv_gap_key next;
+    kv_gap_key_after(cn_key_slice(&twin->cursor), &next);
+    return cn_pace_is_read_ahead(core, chain, twin->stream, cn_twin_family(twin->step),
+                                 cn_key_slice(&twin->cursor), kv_gap_key_slice(&next));
+}
+
 void cn_twin_copy(struct cn_core *core, struct cn_job_batch *out)
 {
     struct kv_batch *batch = out->batch;
@@ -529,10 +548,9 @@ void cn_twin_copy(struct cn_core *core, struct cn_job_batch *out)
         return;
     struct cn_chain *chain = core->splitting;
     struct cn_twin *twin = chain->twin;
-    /* Clients wait for each step, and each row may be a read from a slow disk. */
-    bool is_late = core->now_us - twin->due_us > LATE_US;
-    twin->rows = u64_max(ROWS_MIN, u64_min(ROWS_MAX, is_late ? twin->rows / 2 : twin->rows * 2));
     twin->due_us = core->now_us + PAUSE_US;
+    if (twin->is_swept && !is_read_ahead(core, chain))
+        return;
     twin->batches++;
     out->chain = twin->half;
     enum err err = twin->is_swept ? copy(core, chain, batch) : sweep(core, chain, batch);

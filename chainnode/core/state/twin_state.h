@@ -24,7 +24,7 @@ struct cn_twin {
     uint64_t told_epoch;  /* and the frozen epoch in which */
     uint32_t failures;    /* of these epochs: as many ended without a split */
     uint64_t due_us;
-    uint64_t rows;     /* how many the last step could pass */
+    uint64_t stream;   /* its number for cn_read_ahead */
     uint64_t batches;  /* written so far: its progress, for the masters */
     uint64_t again_us; /* not 0: rows were missing, and then it is begun anew */
 };

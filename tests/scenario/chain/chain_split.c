@@ -627,24 +627,41 @@ START_TEST(who_is_taken_out_of_the_half_does_not_read_by_the_whole_chain)
 }
 END_TEST
 
-/* The most records that one step passes on node 1, if each takes its loop `record_us`. */
-static uint64_t largest_step(uint64_t record_us)
+static void prepare_with_many_records(void)
 {
     for (unsigned i = 0; i < 4 * KEYS; i++) {
         world_put(world, 0, name_of(i), "value");
-        if ((i + 1) % (KEYS / 10) == 0) /* each run ends with a scan of every store */
-            world_run(world);
+        world_run(world);
     }
     world_prepare(world);
+}
+
+static uint64_t records_passed(void)
+{
     const struct cn_chain *chain = cn_chain_get(world->nodes[1].core, 0);
-    uint64_t passed = 0;
+    return chain->twin == NULL ? 0 : chain->twin->seen.rows;
+}
+
+static uint64_t read_us;
+
+static uint64_t clock_of_reads(void)
+{
+    return records_passed() * read_us;
+}
+
+/* The most records that one step passes on node 1, if the next step begins `delay_us` late. */
+static uint64_t largest_step(uint64_t record_us, uint64_t delay_us)
+{
+    read_us = record_us;
+    world->nodes[1].core->options.clock_us = clock_of_reads;
+    prepare_with_many_records();
     uint64_t largest = 0;
     for (unsigned i = 0; i < 10000 && !world_is_prepared(world); i++) {
+        uint64_t before = records_passed();
         world_advance(world, 10000);
-        uint64_t step = chain->twin == NULL ? 0 : chain->twin->seen.rows - passed;
-        passed += step;
+        uint64_t step = records_passed() - before;
         largest = step > largest ? step : largest;
-        world->now_us += step * record_us;
+        world->now_us += step * record_us + delay_us;
     }
     ck_assert(world_is_prepared(world));
     return largest;
@@ -652,13 +669,49 @@ static uint64_t largest_step(uint64_t record_us)
 
 START_TEST(a_copy_from_a_slow_disk_takes_small_steps)
 {
-    ck_assert_uint_le(largest_step(10000), 16);
+    ck_assert_uint_le(largest_step(10000, 0), 16);
 }
 END_TEST
 
 START_TEST(a_copy_from_a_fast_disk_takes_large_steps)
 {
-    ck_assert_uint_ge(largest_step(10), 128);
+    ck_assert_uint_ge(largest_step(10, 0), 128);
+}
+END_TEST
+
+START_TEST(a_copy_that_waits_for_slow_commits_takes_large_steps)
+{
+    ck_assert_uint_ge(largest_step(10, 200000), 128);
+}
+END_TEST
+
+static bool are_objects_loaded(void *is_loaded, uint64_t stream, unsigned family, struct slice from,
+                               struct slice to, struct slice end)
+{
+    ck_assert(stream != 0 && slice_compare(from, to) < 0 && slice_compare(to, end) < 0);
+    return family != CN_FAMILY_OBJECTS || *(const bool *)is_loaded;
+}
+
+START_TEST(a_copy_waits_until_its_records_are_read_ahead_and_clients_do_not)
+{
+    static bool is_loaded;
+    is_loaded = false;
+    world->nodes[1].core->options.read_ahead =
+        (struct cn_read_ahead){.is_ready = are_objects_loaded, .context = &is_loaded};
+    prepare_with_many_records();
+    world_advance(world, 500000);
+    const struct cn_chain *chain = cn_chain_get(world->nodes[1].core, 0);
+    uint64_t settled = chain->settled.lsn;
+    uint64_t passed = records_passed();
+    ck_assert_uint_lt(passed, KEYS); /* the step that came to the objects */
+    world_put(world, 0, "meanwhile", "value");
+    world_advance(world, 500000);
+    ck_assert_uint_gt(chain->settled.lsn, settled);
+    ck_assert_uint_eq(records_passed(), passed);
+
+    is_loaded = true;
+    world_advance(world, 500000);
+    ck_assert(world_is_prepared(world));
 }
 END_TEST
 
@@ -690,6 +743,8 @@ int main(void)
     tcase_add_test(tests, who_is_taken_out_of_the_half_does_not_read_by_the_whole_chain);
     tcase_add_test(tests, a_copy_from_a_slow_disk_takes_small_steps);
     tcase_add_test(tests, a_copy_from_a_fast_disk_takes_large_steps);
+    tcase_add_test(tests, a_copy_that_waits_for_slow_commits_takes_large_steps);
+    tcase_add_test(tests, a_copy_waits_until_its_records_are_read_ahead_and_clients_do_not);
     suite_add_tcase(suite, tests);
     SRunner *runner = srunner_create(suite);
     srunner_run_all(runner, CK_NORMAL);
