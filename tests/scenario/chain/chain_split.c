@@ -631,7 +631,8 @@ static void prepare_with_many_records(void)
 {
     for (unsigned i = 0; i < 4 * KEYS; i++) {
         world_put(world, 0, name_of(i), "value");
-        world_run(world);
+        if ((i + 1) % (KEYS / 10) == 0) /* each run ends with a scan of every store */
+            world_run(world);
     }
     world_prepare(world);
 }
