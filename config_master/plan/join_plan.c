@@ -121,6 +121,14 @@ static bool gives_way(const struct join_node *joiner, const struct join_node *be
            (is_cramped(joiner) && !is_cramped(best));
 }
 
+/* A copy that went on while a former member waits its turn would slow down the resyncs ahead of
+ * that member, and be cancelled when the turn comes. */
+static bool is_next(const struct join_decision *vacancy)
+{
+    return vacancy->kind == JOIN_START || (vacancy->best.is_queued && vacancy->awaited_count > 0 &&
+                                           vacancy->awaited[0] == vacancy->best.node);
+}
+
 struct join_decision join_plan(const struct join_input *input)
 {
     PRE(input->members >= 1 && input->members < input->replicas);
@@ -129,8 +137,8 @@ struct join_decision join_plan(const struct join_input *input)
     if (joiner == NULL)
         return decision;
     PRE(joiner->state == JOIN_READY && joiner->copy != JOIN_COPY_NONE);
-    bool is_cancelled = !has_space(input, joiner) ||
-                        (decision.kind == JOIN_START && gives_way(joiner, &decision.best));
+    bool is_cancelled =
+        !has_space(input, joiner) || (is_next(&decision) && gives_way(joiner, &decision.best));
     return (struct join_decision){.kind = is_cancelled ? JOIN_CANCEL : JOIN_KEEP,
                                   .best = decision.best};
 }

@@ -15,7 +15,7 @@
  * chain waits for it. Every wait ends at the node's `until_us`.
  *
  * No decision undoes another: a joiner that has just been started is kept while the table stays
- * the same, and a node for which a joiner is cancelled is then started. */
+ * the same, and a node for which a joiner is cancelled is then started or waited for. */
 #ifndef CATENA_CONFIG_MASTER_PLAN_JOIN_PLAN_H
 #define CATENA_CONFIG_MASTER_PLAN_JOIN_PLAN_H
 
@@ -50,6 +50,7 @@ struct join_node {
     uint32_t node;
     enum join_state state;
     uint64_t until_us; /* unless it is ready, the chain waits for it only before this time */
+    bool is_queued;    /* it is busy, and could begin now but for other resyncs */
     bool is_former;    /* it has left the chain since that was last fully replicated */
     enum join_copy copy;
     struct origin position; /* of an intact copy; otherwise none */

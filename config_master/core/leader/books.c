@@ -37,6 +37,12 @@ bool cm_chain_is_halted(const struct cm_core *core, uint32_t chain)
     return false;
 }
 
+uint32_t cm_planned_joiner(const struct cm_core *core, uint32_t chain)
+{
+    uint32_t joiner = core->state->chains[chain].active.joiner.node;
+    return joiner == 0 && core->books[chain].proposal != 0 ? core->books[chain].target : joiner;
+}
+
 void cm_books_row_changed(struct cm_core *core, uint32_t chain)
 {
     const struct plan_row *row = &core->state->chains[chain].active;

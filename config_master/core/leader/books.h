@@ -62,6 +62,8 @@ uint64_t cm_acknowledged_epoch(const struct cm_core *core, uint32_t chain,
                                struct wire_member member);
 /* Whether the process that reported this is a member of the active row. */
 bool cm_seen_is_member(const struct cm_core *core, uint32_t chain, const struct cm_seen *seen);
+/* The chain's joiner, even if the change that adds it is not committed yet; 0: none. */
+uint32_t cm_planned_joiner(const struct cm_core *core, uint32_t chain);
 /* A member of the active row has halted the chain, or two of them differ (R27). */
 bool cm_chain_is_halted(const struct cm_core *core, uint32_t chain);
 /* Notes since when the chain is under-replicated, and clears the alarm of a halt that is over. */

@@ -15,6 +15,7 @@
 #include "config_master/core/leader/rescue.h"
 #include "config_master/core/leader/space.h"
 #include "config_master/core/leader/topology.h"
+#include "config_master/core/state/membership.h"
 
 /* Nodes that start together report within this many grace periods of a chain's restart. */
 enum { SOON_GRACES = 10 };
@@ -77,11 +78,14 @@ void cm_resyncs_count(struct cm_core *core)
             if (live != NULL)
                 live->load++;
         }
-        if (row->joiner.node != 0)
-            count_at_both_ends(core, row, row->joiner.node,
-                               chain->leaver != 0 ? CM_RESYNC_MOVE
-                                                  : kind_for(began_with(core, row)),
-                               u64_max(book->changed_us, book->jobs.copy.advanced_us));
+        uint32_t joiner = cm_planned_joiner(core, i);
+        if (joiner == 0)
+            continue;
+        bool is_proposed = row->joiner.node == 0;
+        bool is_move = is_proposed ? !cm_chain_is_short(chain) : chain->leaver != 0;
+        count_at_both_ends(
+            core, row, joiner, is_move ? CM_RESYNC_MOVE : kind_for(began_with(core, row)),
+            is_proposed ? core->now_us : u64_max(book->changed_us, book->jobs.copy.advanced_us));
     }
     cm_topology_weigh(core);
     cm_space_count(core);
@@ -207,6 +211,7 @@ static void find_state(const struct cm_core *core, const struct plan_row *row,
         enum cm_resync_kind kind = kind_for(entry->copy);
         until_us = u64_max(busy_until_us(core, row, tail_of(row), kind),
                            busy_until_us(core, row, node->id, kind));
+        entry->is_queued = until_us != 0;
     }
     entry->state = until_us == 0 ? JOIN_READY : JOIN_BUSY;
     entry->until_us = until_us;

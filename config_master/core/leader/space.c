@@ -115,9 +115,7 @@ void cm_space_count(struct cm_core *core)
         count_members(core, &state->chains[i]);
     estimate_chain_bytes(core);
     for (uint32_t i = 0; i < state->chain_count; i++) {
-        uint32_t joiner = state->chains[i].active.joiner.node;
-        if (joiner == 0 && core->books[i].proposal != 0)
-            joiner = core->books[i].target; /* its resync is not committed yet */
+        uint32_t joiner = cm_planned_joiner(core, i);
         struct cm_live *live = joiner == 0 ? NULL : cm_live(core, joiner);
         if (live == NULL)
             continue;

@@ -34,11 +34,11 @@ static void must(bool holds, const char *what, const struct table *table)
     for (uint32_t i = 0; i < input->nodes_count; i++) {
         const struct join_node *node = &table->nodes[i];
         (void)fprintf(stderr,
-                      "node %u: state %d until %d former %d copy %d lsn %d space %d shared %u load "
-                      "%u joiner %d\n",
-                      node->node, (int)node->state, (int)node->until_us, node->is_former,
-                      (int)node->copy, (int)node->position.lsn, (int)node->space, node->shared,
-                      node->load, node == input->joiner);
+                      "node %u: state %d queued %d until %d former %d copy %d lsn %d space %d "
+                      "shared %u load %u joiner %d\n",
+                      node->node, (int)node->state, node->is_queued, (int)node->until_us,
+                      node->is_former, (int)node->copy, (int)node->position.lsn, (int)node->space,
+                      node->shared, node->load, node == input->joiner);
     }
     ck_abort_msg("%s: %u of %u members, floor %u", what, input->members, input->replicas,
                  input->write_floor);
@@ -120,6 +120,11 @@ static uint32_t count_vacancies_kept(const struct table *table, const struct joi
     return count;
 }
 
+static bool are_all_vacancies_kept(const struct table *table, const struct join_node *against)
+{
+    return count_vacancies_kept(table, against) >= table->input.replicas - table->input.members;
+}
+
 static struct join_decision decide(struct table *table, const struct join_node *joiner)
 {
     table->input.nodes = table->nodes;
@@ -140,8 +145,7 @@ static void check_vacancy(struct table *table)
 {
     struct join_decision decision = decide(table, NULL);
     const struct join_node *best = cheapest(table);
-    bool is_kept =
-        count_vacancies_kept(table, best) >= table->input.replicas - table->input.members;
+    bool is_kept = are_all_vacancies_kept(table, best);
     must(decision.best.node == (best == NULL ? 0 : best->node), "another node is better", table);
     bool is_queued = !is_kept && best != NULL && best->state == JOIN_BUSY;
     uint32_t awaited = is_kept ? count_vacancies_kept(table, best)
@@ -173,7 +177,10 @@ static void check_joiner(struct table *table)
     bool has_gain = (next->copy == JOIN_COPY_CURRENT && joiner->copy != JOIN_COPY_CURRENT) ||
                     (next->copy == JOIN_COPY_COMPLETE && joiner->copy == JOIN_COPY_PART) ||
                     (joiner->space == JOIN_SPACE_FULL && !would_fill_up(next));
-    bool must_go = !may_be_filled(table, joiner) || (without.kind == JOIN_START && has_gain);
+    bool has_queue = next->is_queued && next->is_former && can_wait(table) &&
+                     !are_all_vacancies_kept(table, next);
+    bool must_go =
+        !may_be_filled(table, joiner) || ((without.kind == JOIN_START || has_queue) && has_gain);
     must(with.kind == (must_go ? JOIN_CANCEL : JOIN_KEEP), "who gives way", table);
     must(with.kind == JOIN_KEEP || next->node != joiner->node, "cancelled and chosen again", table);
 }
@@ -190,10 +197,11 @@ static uint32_t digit(uint32_t *number, uint32_t base)
 static uint32_t list_kinds(bool is_brief, struct join_node *kinds)
 {
     uint32_t count = 0;
-    for (uint32_t all = 0; all < 3 * 2 * 2 * 4 * 2 * 3 * 2 * 2; all++) {
+    for (uint32_t all = 0; all < 3 * 2 * 2 * 2 * 4 * 2 * 3 * 2 * 2; all++) {
         uint32_t rest = all;
         struct join_node node = {.weight = 1};
         node.state = (enum join_state)digit(&rest, 3);
+        node.is_queued = digit(&rest, 2) != 0;
         node.until_us = NOW_US + 1 - digit(&rest, 2);
         node.is_former = digit(&rest, 2) != 0;
         node.copy = (enum join_copy)digit(&rest, 4);
@@ -204,6 +212,7 @@ static uint32_t list_kinds(bool is_brief, struct join_node *kinds)
         bool is_detail = node.until_us == NOW_US || node.position.lsn != 0 || node.load != 0 ||
                          node.space == JOIN_SPACE_OVER;
         if ((node.state == JOIN_READY && node.until_us == NOW_US) ||
+            (node.is_queued && node.state != JOIN_BUSY) ||
             (node.copy < JOIN_COPY_COMPLETE && node.position.lsn != 0) || (is_brief && is_detail))
             continue;
         kinds[count++] = node;

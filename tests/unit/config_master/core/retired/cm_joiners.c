@@ -206,6 +206,79 @@ START_TEST(a_chain_that_refuses_writes_gets_the_next_free_resync)
 }
 END_TEST
 
+static uint32_t count_joins(uint32_t node)
+{
+    uint32_t joins = 0;
+    for (uint32_t chain = 0; chain < cm_core_state(world.core)->chain_count; chain++)
+        joins += joiner_of(chain) == node;
+    return joins;
+}
+
+START_TEST(a_slow_log_starts_no_more_resyncs_than_the_limit)
+{
+    start("abc", 32);
+    replace_disk(3);
+    ck_assert_uint_eq(count_joins(3), world.options.joins_per_node_max);
+    synced_epochs[0] = world_row(&world, 0)->epoch;
+    world.holds_log = true;
+    world_run(&world, 200000);
+    world_commit_one(&world);
+    ck_assert_uint_eq(world_row(&world, 0)->members_count, 3);
+    world_run(&world, 3 * SECOND_US);
+    world.holds_log = false;
+    world_commit(&world);
+    ck_assert_uint_eq(count_joins(3), world.options.joins_per_node_max);
+    world_release(&world);
+}
+END_TEST
+
+/* Node 6 is away for longer than replace-after, so its chains are copied to its neighbour. */
+static void begin_copies_to_the_neighbour(void)
+{
+    start("aabbcc", 32);
+    world_kill(&world, 6);
+    world_obituary(&world, 6);
+    world_run(&world, 15 * SECOND_US);
+    ck_assert_uint_eq(count_joins(5), world.options.joins_per_node_max);
+}
+
+/* No resync to node 6 is cancelled for that, because its sources do no better (R43). */
+static void stall_all_but_the_neighbour(uint64_t since_us)
+{
+    for (uint32_t id = 1; id <= world.node_count; id++)
+        world_node(&world, id)->disk_since_us = id == 5 ? 0 : since_us;
+}
+
+START_TEST(copies_that_began_while_its_disk_stalled_give_way_to_a_node_with_a_queue)
+{
+    begin_copies_to_the_neighbour();
+    world_restart(&world, 6);
+    world_run(&world, 2 * SECOND_US);
+    ck_assert_uint_eq(count_joins(6), world.options.joins_per_node_max);
+    stall_all_but_the_neighbour(world.now_us);
+    world_run(&world, 1500000);
+    ck_assert_uint_gt(count_joins(5), 0);
+    stall_all_but_the_neighbour(0);
+    world_run(&world, 2 * SECOND_US);
+    ck_assert_uint_eq(count_joins(6), world.options.joins_per_node_max);
+    ck_assert_uint_eq(count_joins(5), 0);
+    world_release(&world);
+}
+END_TEST
+
+START_TEST(a_new_leader_cancels_no_copy_for_a_node_that_may_be_starting)
+{
+    begin_copies_to_the_neighbour();
+    text_clear(&world.story);
+    world_take_over(&world);
+    world_become_leader(&world);
+    world_run(&world, 8 * SECOND_US);
+    ck_assert_uint_eq(count_joins(5), world.options.joins_per_node_max);
+    ck_assert_ptr_null(strstr(text_cstr(&world.story), "CANCEL_JOINER"));
+    world_release(&world);
+}
+END_TEST
+
 static uint32_t count_starts(void)
 {
     uint32_t starts = 0;
@@ -276,6 +349,9 @@ SUITE_MAIN("cm_joiners", a_corrupt_survivor_returns_before_the_empty_disk,
            a_replaced_disk_gets_its_chains_and_its_neighbour_gets_none,
            a_neighbour_that_restarts_with_the_replaced_disk_gets_only_its_own_chains,
            a_chain_that_refuses_writes_gets_the_next_free_resync,
+           a_slow_log_starts_no_more_resyncs_than_the_limit,
+           copies_that_began_while_its_disk_stalled_give_way_to_a_node_with_a_queue,
+           a_new_leader_cancels_no_copy_for_a_node_that_may_be_starting,
            a_full_node_that_has_missed_a_split_is_chosen_only_when_it_has_space,
            a_joiner_that_is_cancelled_each_time_is_tried_less_and_less_often,
            status_says_that_a_node_which_is_back_needs_space)
