@@ -201,6 +201,7 @@ static void become_member(struct cn_core *core, struct cn_chain *chain, enum cn_
 {
     bool was_head = cn_is_head(chain);
     bool was_serving = cn_is_serving(chain);
+    bool was_damaged = chain->role == CN_ROLE_NONE && chain->trust.is_damaged;
     if (!take_log(core, chain)) {
         become_nothing(core, chain);
         return;
@@ -249,6 +250,11 @@ static void become_member(struct cn_core *core, struct cn_chain *chain, enum cn_
     /* Also after a crash: it must not call a key absent that it will get back from a version. */
     if (!was_serving && !is_recovered && chain->content.is_loss_accepted)
         cn_rotten(core, chain, true, "this replica is incomplete: its records are being verified");
+    /* R146: until it knows again what it lacks, a stale replica may have the last intact copy. */
+    if (was_damaged && !gives_up) {
+        chain->proof.suspects_values = true;
+        cn_proof_want_now(core, chain);
+    }
     if (chain->txns.state != CN_TXNS_COMPLETE)
         cn_txns_load(core, chain);
     enum err err = ERR_OK;

@@ -2,6 +2,7 @@
 
 #include "base/features.h"
 #include "base/text.h"
+#include "chainnode/core/integrity/lost_records.h"
 #include "chainnode/core/jobs.h"
 #include "chainnode/core/objects/session_table.h"
 #include "chainnode/core/replica/group_map.h"
@@ -51,6 +52,17 @@ static void reports_acked(struct cn_core *core, uint64_t beat)
             chain->report_acked = chain->report_sent;
 }
 
+/* A replica may serve before the first reply, and its losses are reported only from level 10 on. */
+static void raise_level(struct cn_core *core, uint32_t features)
+{
+    core->features = features;
+    LIST_FOREACH (link, &core->active) {
+        struct cn_chain *chain = CONTAINER_OF(link, struct cn_chain, active);
+        if (cn_lacks_records(chain))
+            cn_chain_changed(chain);
+    }
+}
+
 void cn_recv_beat_reply(struct cn_core *core, const struct wire_beat_reply *reply)
 {
     if (reply->incarnation != core->options.incarnation ||
@@ -76,7 +88,7 @@ void cn_recv_beat_reply(struct cn_core *core, const struct wire_beat_reply *repl
         return;
     }
     if (reply->features > core->features)
-        core->features = reply->features;
+        raise_level(core, reply->features);
     if (core->features >= FEATURES_RESCUE && core->features < FEATURES_RETIRED)
         CN_RESCUE(core)->may_share_epochs = true;
     cn_stored_map_summary(core, reply);

@@ -68,7 +68,8 @@ set_tests_properties(sim PROPERTIES TIMEOUT 600 LABELS sim COST 1000)
 # In 99302658 a chain has forgotten the session of the client whose put meets the last failover.
 # In 98200438 a removed master still runs. In 98407084 a counted bucket has a value that no scrub has met yet.
 # In 7800016959 a node that missed two splits lacks an open upload that the second one left behind.
-foreach(seed 3212000548 3212003410 3312200179 3714000551 3715000169
+# In 4088757790 all replicas restart while they lack a value that only a stale one has.
+foreach(seed 3212000548 3212003410 3312200179 3714000551 3715000169 4088757790
              3012415957 3012315050 20 2063 3636464504 3806611225 3806597834 4974634917 3101647733 7000000631 7000001532 1049904666
              4207355572 4207356030 8100100671 4757523090 1705184210 1705185214 1705175404 3636470546
              3636475015 3636476039 3636477124 2574026990 1053617082 1053620804 3161283657 3161286557

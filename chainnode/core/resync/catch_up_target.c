@@ -57,9 +57,10 @@ void cn_trust_write(const struct cn_core *core, struct cn_chain *chain, struct k
         /* R201: a slow bad sector has its replica removed as hung, which must cost no resync. */
         bool is_being_repaired =
             cn_awaits_values(chain) && cn_values_are_repaired_in_place(core, chain);
-        trust->is_damaged =
-            (chain->proof.is_rotten || (chain->lost.found.count > 0 && !is_being_repaired)) &&
-            cn_catch_up_is_on(core);
+        bool is_still_damaged = trust->is_damaged && cn_awaits_values(chain);
+        trust->is_damaged = (chain->proof.is_rotten || is_still_damaged ||
+                             (chain->lost.found.count > 0 && !is_being_repaired)) &&
+                            cn_catch_up_is_on(core);
         if (chain->apply_emitted >= chain->content.copied_lsn)
             trust->is_unverified = false;
     }

@@ -288,6 +288,29 @@ START_TEST(a_lost_value_stops_no_resync_and_returns_with_a_donor)
 }
 END_TEST
 
+/* Otherwise the masters would have the stale replica deleted (R146). */
+START_TEST(a_lost_value_is_still_reported_after_crashes_and_returns_with_a_donor)
+{
+    lose_the_last_a();
+    world->nodes[1].is_verifier_held = true;
+    for (int crashes = 0; crashes < 2; crashes++) {
+        world_crash(world, 1, SIZE_MAX);
+        world_restart(world, 1);
+        reconfigure("1");
+        settle();
+        ck_assert(has_lost_value(1));
+    }
+    world->nodes[1].is_verifier_held = false;
+    settle();
+    ck_assert(has_lost_value(1) && !is_corrupt(1));
+    world_restart(world, 2);
+    push_map();
+    settle();
+    ck_assert(!has_lost_value(1));
+    assert_value(world, world_get(world, 0, "a"), small);
+}
+END_TEST
+
 START_TEST(a_placeholder_does_not_replace_the_value_of_the_joining_replica)
 {
     expect(world_put(world, 0, "c", "in its record"), ERR_OK);
@@ -505,6 +528,7 @@ int main(void)
         a_replica_that_was_removed_for_a_lost_value_gets_it_back,
         a_lost_value_of_a_pending_entry_costs_only_its_object,
         a_lost_value_stops_no_resync_and_returns_with_a_donor,
+        a_lost_value_is_still_reported_after_crashes_and_returns_with_a_donor,
         a_placeholder_does_not_replace_the_value_of_the_joining_replica,
         corrupt_values_on_the_head_and_the_tail_cost_no_replica,
         a_replica_that_awaits_a_value_takes_writes_and_replaces_nobody,
